@@ -35,9 +35,9 @@ internal interface IHistoryGrain : IAddressable
 
 /// <summary>See <see cref="IHistoryGrain"/>.</summary>
 /// <param name="ports">Null at a silo without replicas.</param>
-/// <param name="local">Null at a silo without replicas.</param>
+/// <param name="reports">Null at a silo without replicas.</param>
 [GrainType(ReplicaKey.AdministrationPrefix + "history"), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant]
-internal sealed class HistoryGrain(CallRunner calls, ILocalSiloDetails self, ReplicaPorts? ports = null, LocalReplicas? local = null)
+internal sealed class HistoryGrain(CallRunner calls, ILocalSiloDetails self, ReplicaPorts? ports = null, ReplicaReports? reports = null)
     : SiloOnlyGrain, IGrainWithStringKey, IHistoryGrain
 {
     public Task<byte[]> PackCallsAsync() => Task.FromResult(CallHistory.OfProcess.Pack());
@@ -60,9 +60,9 @@ internal sealed class HistoryGrain(CallRunner calls, ILocalSiloDetails self, Rep
         calls.Notable.List(),
         calls.Lengths.CountDead())
     {
-        Queues = [.. local?.Queues.Values ?? []],
-        Outboxes = [.. local?.Outboxes.Values ?? []],
-        Workflows = [.. local?.Workflows.Values ?? []],
+        Queues = [.. reports?.Queues.Values ?? []],
+        Outboxes = [.. reports?.Outboxes.Values ?? []],
+        Workflows = [.. reports?.Workflows.Values ?? []],
         Projections = calls.Projections.List(),
     };
 }

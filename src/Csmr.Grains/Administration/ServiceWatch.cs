@@ -12,7 +12,7 @@ namespace Csmr.Grains.Administration;
 /// one with workflows, which it asks with a read.
 /// </summary>
 internal sealed class ServiceWatch(
-    LocalReplicas local, GroupId group, Measured kind, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock)
+    ReplicaReports reports, GroupId group, Measured kind, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
@@ -22,8 +22,8 @@ internal sealed class ServiceWatch(
 
     /// <summary>Returns the watch of a group; null if its machine has no figures.</summary>
     public static ServiceWatch? For(
-        LocalReplicas local, GroupPlan group, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock) =>
-        FindKind(group, workflows) is { } kind ? new ServiceWatch(local, group.Id, kind, grains, workflows, clock) : null;
+        ReplicaReports reports, GroupPlan group, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock) =>
+        FindKind(group, workflows) is { } kind ? new ServiceWatch(reports, group.Id, kind, grains, workflows, clock) : null;
 
     /// <summary>Takes the status of this silo's replica; null if it does not answer.</summary>
     public void Note(ReplicaStatus? status)
@@ -37,7 +37,7 @@ internal sealed class ServiceWatch(
 
         if (kind == Measured.Messages)
         {
-            ServiceGauges.NoteMigration(local.Silo, group.Name, status.Code?.Migration);
+            ServiceGauges.NoteMigration(reports.Silo, group.Name, status.Code?.Migration);
         }
 
         if (_next.IsOver && _measuring.IsCompleted)
@@ -58,7 +58,7 @@ internal sealed class ServiceWatch(
     {
         try
         {
-            var replica = grains.GetGrain<IReplicaGrain>(ReplicaKey.Of(local.Silo, group));
+            var replica = grains.GetGrain<IReplicaGrain>(ReplicaKey.Of(reports.Silo, group));
             await (kind switch
             {
                 Measured.Messages => MeasureOutboxesAsync(replica, nowMs),
@@ -70,18 +70,18 @@ internal sealed class ServiceWatch(
         {
             // Old figures would hide the failure.
             Forget();
-            local.ReportFailedDuty(group, DutyRunner.Figures, cause);
+            reports.ReportFailedDuty(group, DutyRunner.Figures, cause);
         }
     }
 
     private async Task MeasureQueuesAsync(IReplicaGrain replica, long nowMs)
     {
         var captured = await replica.CaptureFiguresAsync(nowMs);
-        await Task.Run(() => ServiceGauges.Note(local.Silo, group.Name, kind, captured.Queues));
+        await Task.Run(() => ServiceGauges.Note(reports.Silo, group.Name, kind, captured.Queues));
         if (kind == Measured.Jobs)
         {
             var inspection = _inspection ??= new QueueInspection(group, clock);
-            local.Queues[group] = await Task.Run(() => inspection.Inspect(captured.Queues));
+            reports.Queues[group] = await Task.Run(() => inspection.Inspect(captured.Queues));
         }
     }
 
@@ -89,11 +89,11 @@ internal sealed class ServiceWatch(
     {
         var captured = await replica.CaptureOutboxesAsync();
         var figures = await Task.Run(() => captured.Outboxes.Measure(nowMs));
-        ServiceGauges.Note(local.Silo, group.Name, Measured.Messages, [figures]);
-        local.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
+        ServiceGauges.Note(reports.Silo, group.Name, Measured.Messages, [figures]);
+        reports.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
         if (kind == Measured.Messages)
         {
-            ServiceGauges.NoteFailingCalls(local.Silo, group.Name, captured.Outboxes.FailingCalls);
+            ServiceGauges.NoteFailingCalls(reports.Silo, group.Name, captured.Outboxes.FailingCalls);
         }
     }
 
@@ -102,17 +102,17 @@ internal sealed class ServiceWatch(
         await MeasureOutboxesAsync(replica, nowMs);
         var counts = await WorkflowCounts.ReadAsync(
             (operation, arguments) => workflows.CallAsync(operation, arguments, waits: false, CancellationToken.None), group);
-        WorkflowGauges.Note(local.Silo, group.Name, counts, nowMs);
-        local.Workflows[group] = WorkflowReport.Of(group.Name, counts, nowMs);
+        WorkflowGauges.Note(reports.Silo, group.Name, counts, nowMs);
+        reports.Workflows[group] = WorkflowReport.Of(group.Name, counts, nowMs);
     }
 
     private void Forget()
     {
         _inspection = null;
-        ServiceGauges.Forget(local.Silo, group.Name);
-        local.Queues.TryRemove(group, out _);
-        local.Outboxes.TryRemove(group, out _);
-        WorkflowGauges.Forget(local.Silo, group.Name);
-        local.Workflows.TryRemove(group, out _);
+        ServiceGauges.Forget(reports.Silo, group.Name);
+        reports.Queues.TryRemove(group, out _);
+        reports.Outboxes.TryRemove(group, out _);
+        WorkflowGauges.Forget(reports.Silo, group.Name);
+        reports.Workflows.TryRemove(group, out _);
     }
 }

@@ -56,6 +56,9 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddHostedService<UpgradeLoop>();
         AddUpkeep(silo.Services, ports.Plan);
         silo.Services.AddSingleton<LocalReplicas>();
+        silo.Services.AddSingleton<LocalStorage>();
+        silo.Services.AddSingleton<ReplicaReports>();
+        silo.Services.AddSingleton<ReplicaServices>();
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddHostedService<FormedGroupsLoop>();
         silo.Services.AddHostedService<MemoryLoop>();

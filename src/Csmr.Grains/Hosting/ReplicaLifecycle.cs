@@ -11,7 +11,8 @@ namespace Csmr.Grains.Hosting;
 
 /// <summary>Starts the replicas of this silo when it has joined the cluster, and hands over their leaderships before it stops.</summary>
 internal sealed partial class ReplicaLifecycle(
-    LocalReplicas local, IGrainFactory grains, TimeProvider clock, ILogger<ReplicaLifecycle> logger) : ILifecycleParticipant<ISiloLifecycle>
+    LocalReplicas local, LocalStorage storage, IGrainFactory grains, TimeProvider clock, ILogger<ReplicaLifecycle> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ActivationLimit = TimeSpan.FromMinutes(2);
@@ -30,7 +31,7 @@ internal sealed partial class ReplicaLifecycle(
         {
             try
             {
-                local.GetStore(group).FindNewest();
+                storage.GetStore(group).FindNewest();
             }
             catch (TablesException)
             {

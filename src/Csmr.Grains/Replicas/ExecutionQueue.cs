@@ -44,10 +44,10 @@ internal sealed class ExecutionQueue(
     public Action DropState { get; init; } = static () => { };
 
     /// <summary>Tells whether the replica's answers are wrong. Then their callers must ask another replica.</summary>
-    public Func<bool> IsWrong { get; set; } = static () => false;
+    public Func<bool> IsWrong { get; init; } = static () => false;
 
     /// <summary>Finds the group's shortage. Gateways get it with each answer, so they stop writing at once.</summary>
-    public Func<Shortage?> FindShortage { get; set; } = static () => null;
+    public Func<Shortage?> FindShortage { get; init; } = static () => null;
 
     public Suspicion Suspicion { get; private set; } = Suspicion.None;
 

@@ -21,8 +21,8 @@ namespace Csmr.Grains.Replicas;
 /// </summary>
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
 internal sealed class PaxosLogGrain(
-    LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
-    FormationMonitor monitor, IMessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
+    LocalReplicas local, LocalStorage storage, ReplicaReports reports, ReplicaServices services, Ticker ticker, FormationMonitor monitor,
+    TimeProvider clock) : SiloOnlyGrain, IPaxosLogGrain
 {
     // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;
@@ -50,8 +50,8 @@ internal sealed class PaxosLogGrain(
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         (_group, var planned) = local.ClaimLog(this.GetPrimaryKeyString());
-        _formation = new ReplicaFormation(_group, planned, local, monitor, silos, GrainFactory, clock);
-        _removal = new ReplicaRemoval(_group, local, groups[_group.Id].Leaders, GrainFactory, clock);
+        _formation = new ReplicaFormation(_group, planned, local, monitor, services.Silos, GrainFactory, clock);
+        _removal = new ReplicaRemoval(_group, storage, reports, services.Groups[_group.Id].Leaders, GrainFactory, clock);
 
         // Calls do not wait while the replica reads a long journal: it answers that it does not lead.
         _ = GuardAsync(StartAsync);
@@ -119,7 +119,7 @@ internal sealed class PaxosLogGrain(
 
     public Task NoteShortageAsync(string node, Shortage? memory, Shortage? disk)
     {
-        _replica?.Room.NotePeer(node, new RoomReport(memory, disk));
+        _replica?.Storage.Room.NotePeer(node, new RoomReport(memory, disk));
         return Task.CompletedTask;
     }
 
@@ -133,14 +133,14 @@ internal sealed class PaxosLogGrain(
         Running?.ChangeAsync(change) ?? Task.FromResult(new ChangeReply(ChangeOutcome.NotLeader));
 
     public Task<CutPart> ReadCutAsync(string id, long part) => _replica is { Trust.IsTrusted: true }
-        ? LongWork.RunAsync(() => local.Cuts.Read(_group.Id, id, part))
+        ? LongWork.RunAsync(() => storage.Cuts.Read(_group.Id, id, part))
         : Task.FromResult(new CutPart(IsKnown: false, null));
 
-    public Task<string?> DigestCutAsync(string id) => LongWork.RunAsync(() => local.Cuts.Digest(_group.Id, id));
+    public Task<string?> DigestCutAsync(string id) => LongWork.RunAsync(() => storage.Cuts.Digest(_group.Id, id));
 
     public Task HoldCutAsync(string id, bool isWanted)
     {
-        local.Cuts.Hold(_group.Id, id, isWanted);
+        storage.Cuts.Hold(_group.Id, id, isWanted);
         return Task.CompletedTask;
     }
 
@@ -214,7 +214,7 @@ internal sealed class PaxosLogGrain(
 
     private async Task StartAsync()
     {
-        var records = await LongWork.RunAsync(() => local.GetJournal(_group).Recover(_group.Id));
+        var records = await LongWork.RunAsync(() => storage.GetJournal(_group).Recover(_group.Id));
         await local.Admitted;
         if (PaxosNode.ReadOwner(records) is { } owner)
         {
@@ -240,8 +240,7 @@ internal sealed class PaxosLogGrain(
         var node = await LongWork.RunAsync(() => MakeNode(MakeOptions(self, isWitness, ticket), records));
         var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
         _tick ??= ticker.AddTurns(Tick);
-        _replica = new RunningReplica(
-            node, executor, _group, _formation, _tick, local, silos, groups, levels, messages, GrainFactory, clock, Fail);
+        _replica = new RunningReplica(node, executor, _group, _formation, _tick, services, Fail);
     }
 
     private void Tick()
@@ -296,7 +295,7 @@ internal sealed class PaxosLogGrain(
         _replica?.Stop();
         if (isFirst)
         {
-            local.ReportStop(_group.Id, cause);
+            reports.ReportStop(_group.Id, cause);
         }
     }
 
@@ -321,17 +320,17 @@ internal sealed class PaxosLogGrain(
         FirstElectionDelayTicks =
             FirstElectionTicks * _group.Replicas.Count(one => !one.IsWitness && string.CompareOrdinal(one.Node, local.Silo) < 0),
         NewestMachineVersion = _group.Machine.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
-        RetainedBytesMax = local.GetRetainedBytesMax(_group),
+        RetainedBytesMax = storage.GetRetainedBytesMax(_group),
         ReadsJournal = _group.Durability != Durability.Memory,
-        Snapshot = FindSnapshot() is { } newest ? local.GetStore(_group).ReadStart(newest) : null,
+        Snapshot = FindSnapshot() is { } newest ? storage.GetStore(_group).ReadStart(newest) : null,
     };
 
     private StoredSnapshot? FindSnapshot()
     {
-        var found = local.GetStore(_group).FindNewest();
+        var found = storage.GetStore(_group).FindNewest();
         if (found is { } snapshot)
         {
-            local.Snapshots.Note(snapshot);
+            storage.Snapshots.Note(snapshot);
         }
 
         return found;

@@ -21,8 +21,9 @@ namespace Csmr.Grains.Replicas;
 
 /// <summary>Owns the state of one replica, and executes the chosen entries in slot order. It is a grain of its own, so that long executions do not delay the log grain.</summary>
 [GrainType(ReplicaKey.ReplicaGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), KeepAlive, Immovable]
-internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage language, TimeProvider clock, ILogger<ReplicaGrain> logger)
-    : SiloOnlyGrain, IReplicaGrain
+internal sealed class ReplicaGrain(
+    LocalReplicas local, LocalStorage storage, ReplicaReports reports, ICompositeLanguage language, TimeProvider clock,
+    ILogger<ReplicaGrain> logger) : SiloOnlyGrain, IReplicaGrain
 {
     private const int ChannelBytesMax = 256 << 10;
 
@@ -41,8 +42,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _group = local.ClaimExecution(this.GetPrimaryKeyString());
-        _store = local.GetStore(_group);
-        _memory = local.GetMemory(_group);
+        _store = storage.GetStore(_group);
+        _memory = storage.GetMemory(_group);
         _running = local.Running.GetValueOrDefault(_group.Id);
         _faults = new MachineFaults(_group.Id.Name, local.Silo, logger) { SharedBy = local.HasAllNodes ? _group : null };
         Begin();
@@ -59,7 +60,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             {
                 Forget(result);
                 Use(await LongWork.RunAsync(() => Load(work.Restore)));
-                local.Verifications.NoteRestore(_group.Id);
+                storage.Verifications.NoteRestore(_group.Id);
                 _waiters.Restore(_machine, result.Answers);
                 _watches.Restore(_machine, result.Answers);
             }
@@ -112,12 +113,12 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             _machine.Apply(delivery.Slot, delivery.Entry, isAwaited ? _replies : null);
             foreach (var cut in _machine.TakeCuts())
             {
-                local.Cuts.Add(_group.Id, cut, _store.Views);
+                storage.Cuts.Add(_group.Id, cut, _store.Views);
             }
 
             foreach (var id in _machine.TakeVerifications())
             {
-                local.Verifications.Capture(_group.Id, id, _machine, _store.Views);
+                storage.Verifications.Capture(_group.Id, id, _machine, _store.Views);
             }
 
             for (var i = 0; i < delivery.Tokens.Count; i++)
@@ -239,7 +240,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private void Empty()
     {
         _room?.End();
-        _room = new MachineRoom(_group, local, clock);
+        _room = new MachineRoom(_group, storage, reports, clock);
         _memory.Clear();
         Use(NewMachine());
     }
@@ -249,11 +250,11 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private ReplicatedMachine NewMachine()
     {
-        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, local.FindBuilds(_group));
+        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, storage.FindBuilds(_group));
         (machine.Failed, machine.Counter) = (_faults.Note, local.Counters.GetValueOrDefault(_group.Id));
         _running?.Watch(machine);
         machine.Writes.Changes = _group.IsFollowed
-            ? ChangeHistory.Share(local.Memory.LimitBytes, Math.Max(1, local.Groups.Count(static group => group.IsFollowed)))
+            ? ChangeHistory.Share(storage.Memory.LimitBytes, Math.Max(1, local.Groups.Count(static group => group.IsFollowed)))
             : null;
         return machine;
     }

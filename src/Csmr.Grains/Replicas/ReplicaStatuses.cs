@@ -8,11 +8,11 @@ namespace Csmr.Grains.Replicas;
 /// <summary>Makes the part of a replica's status that its node and its disk tell.</summary>
 internal static class ReplicaStatuses
 {
-    public static ReplicaStatus Of(ILogNode node, GroupPlan group, LocalReplicas local, PeerLinks peers)
+    public static ReplicaStatus Of(ILogNode node, GroupPlan group, LocalStorage storage, PeerLinks peers)
     {
         var status = node.Status;
         var configuration = node.Configuration;
-        var store = local.GetStore(group);
+        var store = storage.GetStore(group);
         var snapshot = store.FindNewest();
         return new ReplicaStatus
         {
@@ -24,7 +24,6 @@ internal static class ReplicaStatuses
             NextReplica = configuration.NextId,
             Level = node.InForce.Level,
             MachineVersion = node.InForce.MachineVersion,
-            IsLeaving = local.IsLeaving || local.IsStopping,
             HasLostSnapshot = node.HasLostSnapshot,
             LostSlot = node.LostSlot.Number,
             Promised = status.Promised.ToString(),
@@ -33,8 +32,8 @@ internal static class ReplicaStatuses
             SnapshotSlot = snapshot?.Slot.Number ?? 0,
             SnapshotBytes = snapshot?.FileBytes ?? 0,
             TableBytes = store.Tables is null ? null : store.TableBytes,
-            Verification = local.Verifications.FindLast(group.Id),
-            JournalBytes = local.GetJournal(group).HeldBytes(group.Id),
+            Verification = storage.Verifications.FindLast(group.Id),
+            JournalBytes = storage.GetJournal(group).HeldBytes(group.Id),
             Lanes =
                 [.. node.Lanes.Select(lane => new LaneEntry(lane.Leader is { } id ? peers.FindNode(id) : null, lane.ChosenUpTo.Number))],
             IsChanging = node.IsChanging,

@@ -4,8 +4,8 @@ using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Routing;
-using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas;
 
@@ -15,10 +15,10 @@ internal sealed partial class RunningReplica
     // Due updates are sent outside of the grain's turns.
     private volatile bool _dueMustNotGrow;
 
-    private LeaderDuties CreateDuties(GroupClient groups, AgreedLevels levels, IMessageCalls messages, IGrainFactory grains)
+    private LeaderDuties CreateDuties(ReplicaServices services, IBuilds? builds)
     {
-        var runner = new DutyRunner((duty, cause) => _local.ReportFailedDuty(_group.Id, duty, cause), _clock);
-        var hasBuilds = !IsWitness && _local.FindBuilds(_group) is not null;
+        var runner = new DutyRunner((duty, cause) => _reports.ReportFailedDuty(_group.Id, duty, cause), _clock);
+        var groups = services.Groups;
         return new LeaderDuties(Node, _execution, _local.Options, runner)
         {
             Channels = new ChannelSender(_executor, groups, Trust, batch => _ = ProposeNowAsync(batch), runner, _clock),
@@ -26,9 +26,11 @@ internal sealed partial class RunningReplica
             Due = new DueSender(_executor.PackDueAsync, SendAsync, FindTimeIfDue, runner, _clock),
             Sweep = SweepAsync,
             Dropper = new AnswerDropper(HasManyAnswers, upTo => DropAnswersAsync(groups, upTo), _clock),
-            Courier = new MessageCourier(_executor, messages, runner, _clock),
-            Raiser = new LevelRaiser(Node, _group, levels, _pending, Step, Now, _execution, runner),
-            Switcher = hasBuilds ? new BuildSwitcher(Node, _group, _execution, _local, groups, grains, runner, _clock) : null,
+            Courier = new MessageCourier(_executor, services.Messages, runner, _clock),
+            Raiser = new LevelRaiser(Node, _group, services.Levels, _pending, Step, Now, _execution, runner),
+            Switcher = builds is null
+                ? null
+                : new BuildSwitcher(Node, _group, builds, _execution, _local, _reports, groups, services.Grains, runner, _clock),
         };
 
         Task<GroupResult> SendAsync(Command due, TimeSpan kept, TimeSpan limit) =>
@@ -42,11 +44,7 @@ internal sealed partial class RunningReplica
         return ProposeAsync(writer.ToArray());
     }
 
-    // Both marks come before those at which the group refuses new keys. Only a smaller follower may lack room earlier.
-    private bool HasManyAnswers() => Node.InForce.Level >= Levels.KeepsKeys
-        && (_execution.KeptBytes >= _local.Options.KeptBytesMax / 2
-            || _local.GetMemory(_group).Service.HasManyAnswers
-            || Room.Shortage?.Has(Lacks.Keys) == true);
+    private bool HasManyAnswers() => Node.InForce.Level >= Levels.KeepsKeys && Storage.HasManyAnswers;
 
     private async Task<bool> DropAnswersAsync(GroupClient groups, long upTo)
     {
@@ -63,7 +61,7 @@ internal sealed partial class RunningReplica
             return null;
         }
 
-        var lacksRoom = !_group.Definition.IsPartOfPlatform && Room.Shortage is { IsSevere: true };
+        var lacksRoom = !_group.Definition.IsPartOfPlatform && FindShortage() is { IsSevere: true };
         _dueMustNotGrow = lacksRoom && RoomRules.CanForbidGrowth(_group.Definition);
         return !lacksRoom || _dueMustNotGrow ? Node.TimeMs : null;
     }

@@ -4,10 +4,7 @@ using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
 using Csmr.Grains.Replicas.Membership;
-using Csmr.Grains.Replicas.Room;
-using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
-using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -27,6 +24,8 @@ internal sealed partial class RunningReplica
     private readonly GroupPlan _group;
     private readonly ReplicaFormation _formation;
     private readonly LocalReplicas _local;
+    private readonly LocalStorage _shared;
+    private readonly ReplicaReports _reports;
     private readonly TimeProvider _clock;
     private readonly Action<Exception> _fail;
     private readonly PendingReplies _pending;
@@ -34,9 +33,6 @@ internal sealed partial class RunningReplica
     private readonly PeerLinks _peers;
     private readonly ReplicaPace _pace;
     private readonly LeaderHandOver _handOver;
-    private readonly SnapshotScheduler _snapshots;
-    private readonly SnapshotTransfer _transfer;
-    private readonly JournalCatchUp _catchUp;
     private readonly EffectRunner _runner;
     private readonly LeaderCheck _leaderCheck;
     private readonly LeaderPlacement _placement;
@@ -49,63 +45,55 @@ internal sealed partial class RunningReplica
     private bool _isServing;
 
     public RunningReplica(
-        ILogNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, Ticker.Duty ticks, LocalReplicas local,
-        SiloMap silos, GroupClient groups, AgreedLevels levels, IMessageCalls messages, IGrainFactory grains, TimeProvider clock,
+        ILogNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, Ticker.Duty ticks, ReplicaServices services,
         Action<Exception> fail)
     {
         Node = node;
         _executor = executor;
         _group = group;
         _formation = formation;
-        _local = local;
-        _clock = clock;
+        _local = services.Local;
+        _shared = services.Storage;
+        _reports = services.Reports;
+        _clock = services.Clock;
         _fail = fail;
-        _reset = local.Formed.GetLastReset(group.Id);
-        _laneLog = group.Lanes > 1 ? new LaneLog(group.Id, group.Lanes, local) : null;
+        _reset = _local.Formed.GetLastReset(group.Id);
+        _laneLog = group.Lanes > 1 ? new LaneLog(group.Id, group.Lanes, _reports) : null;
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
-        _pending = new PendingReplies(group.Id.Name, clock);
-        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, clock)
+        _pending = new PendingReplies(group.Id.Name, _clock);
+        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, _clock)
         {
             ReadTimeMs = () => node.GetTimeMs(Now()),
             DropState = () => Step(static node => node.DropState()),
+            IsWrong = IsWrong,
+            FindShortage = FindShortage,
         };
-        Waits = new ReplicaWaits(_execution, _pending, () => AnswersFromState, clock);
-        _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
-        _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
-        _handOver = new LeaderHandOver(_pace, _pending, local, Step, clock);
-        Trust = new TrustGuard(node, _execution, groups[group.Id].Leaders, _handOver, clock);
-        _execution.IsWrong = () => Trust.IsWrong;
-        Hangs = new HangWatch(group.Id, node, _execution, _handOver, local, grains, clock);
-        _reads = new ReadGuard(() => Hangs.LongCalls, clock);
-        _catchUp = new JournalCatchUp(node, group, local, Step);
-        _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, _execution, Step, clock)
-        {
-            Hangs = Hangs,
-            CatchUp = _catchUp,
-        };
-        _snapshots.NotePlace();
-        Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Room, clock);
-        _execution.FindShortage = () => Room.Shortage;
-        _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
-        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _catchUp, _pending, fail);
+        Waits = new ReplicaWaits(_execution, _pending, () => AnswersFromState, _clock);
+        _peers = new PeerLinks(node, group.Id, _local.Silo, services.Silos, services.Grains, _clock);
+        _pace = new ReplicaPace(node, ticks, _local.Idle, _peers, Now);
+        _handOver = new LeaderHandOver(_pace, _pending, _local, Step, _clock);
+        var leaders = services.Groups[group.Id].Leaders;
+        Trust = new TrustGuard(node, _execution, leaders, _handOver, _clock);
+        Hangs = new HangWatch(group.Id, node, _execution, _handOver, _local, _reports.HangLog, services.Grains, _clock);
+        _reads = new ReadGuard(() => Hangs.LongCalls, _clock);
+        var builds = IsWitness ? null : _shared.FindBuilds(group);
+        _builds = builds is null ? null : new BuildWatch(group, builds, node.Status.Last, _execution, leaders, _reports, Step, _clock);
+        Storage = new ReplicaStorage(
+            node, group, _shared, _reports, IsWitness ? null : executor, _execution, _peers, Hangs, _builds, Trust.MaySend, Step, _clock);
+        _runner = new EffectRunner(
+            node, group.Id, _shared.GetJournal(group), _peers, _execution, Storage.Transfer, Storage.CatchUp, _pending, fail);
 
         // A heartbeat may be late by two ticks.
-        var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
+        var heartbeatLimit = TimeSpan.FromMilliseconds((_local.Options.HeartbeatTicks + 2) * _local.Options.TickMs);
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
         _placement = new LeaderPlacement(
-            group.Id, node, local.Leaders, local.Verifications, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
+            group.Id, node, _local.Leaders, _shared.Verifications, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), _clock)
         {
-            Gathers = !local.SpreadsLeaders,
+            Gathers = !_local.SpreadsLeaders,
             CannotLead = CannotLead,
         };
-        _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now, _reset);
-        _duties = CreateDuties(groups, levels, messages, grains);
-        if (!IsWitness && local.FindBuilds(group) is { } builds)
-        {
-            var leaders = groups[group.Id].Leaders;
-            _builds = new BuildWatch(group, builds, node.Status.Last, _execution, leaders, local, Step, clock);
-            _snapshots.Builds = _builds;
-        }
+        _members = new MemberChanges(node, group, _peers, services.Grains, _pending, Step, Now, _reset);
+        _duties = CreateDuties(services, builds);
     }
 
     public ILogNode Node { get; }
@@ -116,7 +104,7 @@ internal sealed partial class RunningReplica
 
     public TrustGuard Trust { get; }
 
-    public ReplicaRoom Room { get; }
+    public ReplicaStorage Storage { get; }
 
     public bool IsStopped { get; private set; }
 
@@ -140,8 +128,6 @@ internal sealed partial class RunningReplica
 
     private bool IsWitness => Node.Options.IsWitness;
 
-    private bool IsOnDisk => _local.GetStore(_group).Tables is not null;
-
     private bool OnlyVotes => Hangs.Own is not null || Trust.IsWrong;
 
     private bool AnswersFromState =>
@@ -152,7 +138,7 @@ internal sealed partial class RunningReplica
 
     // Work that counts ticks, or that must not wait for a beat.
     private bool HasWork =>
-        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork
+        _pending.Bytes > 0 || _execution.HasWork || Storage.HasWork || _members.HasWork
         || (_isServing && (_duties.HasWork || _placement.WantsMove)) || Hangs.LongCalls.Length > 0 || Trust.IsWrong;
 
     public void Wake() => _pace.Wake();
@@ -160,7 +146,7 @@ internal sealed partial class RunningReplica
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         Trust.Refuses(batch) ? Task.FromResult(GroupReply.Overloaded)
         : ReplicatedMachine.IsChannelBatch(batch) ? ProposeNowAsync(batch)
-        : _local.Places.ProposeAsync(_group.Service, batch, () => _isServing && _snapshots.IsBehind, AdmitAsync);
+        : _shared.Places.ProposeAsync(_group.Service, batch, () => _isServing && Storage.IsBehind, AdmitAsync);
 
     public Task<GroupReply> ReadAsync(byte[] batch) =>
         _reads.ReadAsync(batch, isStale: false, allowed => SubmitAsync(allowed, static (node, token, _, _) => node.Read(token)));
@@ -217,9 +203,8 @@ internal sealed partial class RunningReplica
     /// <summary>Describes the replica; null if it has stopped meanwhile.</summary>
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
-        var isTooLarge = StatusDigest.IsTooLarge(_local.Snapshots.FindBytes(_group.Id), IsOnDisk);
         var digest = withDigest && !IsWitness && _execution.MissingBuild is null && Hangs.Own is null
-            ? await StatusDigest.ReadAsync(_executor, Node, _local.GetStore(_group).Views, isTooLarge, _clock)
+            ? await Storage.ReadDigestAsync(_executor)
             : null;
         return IsStopped ? null : Describe(digest);
     }
@@ -262,9 +247,7 @@ internal sealed partial class RunningReplica
             Step(node =>
             {
                 node.Tick(Now());
-                _catchUp.Tick(isBusy: _execution.HasWork || !_snapshots.Taking.IsCompleted);
-                node.NoteLag(_execution.WaitingBytes >= _local.WaitingBytesMax && IsOnDisk && Hangs.Own is null);
-                _snapshots.Tick(_pace.IsIdle);
+                Storage.Tick(_pace.IsIdle);
             });
             Step(TickParts);
         }
@@ -291,16 +274,17 @@ internal sealed partial class RunningReplica
     public Task DiscardAsync()
     {
         Stop();
-        return Task.WhenAll(_snapshots.Taking, _transfer.Writing, IsWitness ? Task.CompletedTask : _executor.ResetAsync());
+        return Task.WhenAll(Storage.AwaitWritesAsync(), IsWitness ? Task.CompletedTask : _executor.ResetAsync());
     }
 
-    private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local, _peers) with
+    private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _shared, _peers) with
     {
+        IsLeaving = _local.IsLeaving || _local.IsStopping,
         Code = _duties.Switcher?.Describe(),
         IsServing = Node.Status.IsServing && !AwaitsReset,
         AwaitsReset = Node.Status.IsServing && AwaitsReset,
         PackedSuspicion = Trust.Packed,
-        Shortage = Room.Shortage,
+        Shortage = FindShortage(),
         LargestRow = _execution.LargestRow,
         Stuck = _duties.Stuck.Stuck,
         Hang = Hangs.Own,
@@ -318,11 +302,11 @@ internal sealed partial class RunningReplica
     {
         Hangs.Tick();
         Trust.Tick();
-        Room.Tick();
+        Storage.Room.Tick();
         if (node.Status.IsServing != _isServing)
         {
             _isServing = node.Status.IsServing;
-            _local.ReportLeadership(_group.Id, node.Status.Promised.ToString(), _isServing);
+            _reports.ReportLeadership(_group.Id, node.Status.Promised.ToString(), _isServing);
         }
 
         _laneLog?.Tick(node.Lanes);
@@ -337,12 +321,13 @@ internal sealed partial class RunningReplica
         _members.Tick();
         _duties.Tick(_isServing && !IsStopped);
         _builds?.Tick(node);
-        _local.Cuts.Expire();
+        _shared.Cuts.Expire();
         _pace.OnTick(HasWork);
     }
 
-    private Task<GroupReply> AdmitAsync(byte[] batch) => _isServing && Room.Warn(batch) is { } warning ? Task.FromResult(warning)
-        : AdmissionControl.FindLacks(Room, _execution.KeptBytes >= _local.Options.KeptBytesMax) is not Lacks.None and var lacks
+    private Task<GroupReply> AdmitAsync(byte[] batch) =>
+        _isServing && Storage.Room.Warn(batch) is { } warning ? Task.FromResult(warning)
+        : AdmissionControl.FindLacks(Storage.Room, _execution.KeptBytes >= _local.Options.KeptBytesMax) is not Lacks.None and var lacks
             ? AdmissionControl.ProposeAsync(batch, lacks, Waits.AwaitAsync, ProposeNowAsync, _local.Options.RepetitionPatienceMs, _clock)
         : ProposeNowAsync(batch);
 
@@ -393,6 +378,10 @@ internal sealed partial class RunningReplica
         Node.Executed(Trust.Executed);
         _duties.Channels.Update(outgoing);
     }
+
+    private bool IsWrong() => Trust.IsWrong;
+
+    private Shortage? FindShortage() => Storage.Room.Shortage;
 
     private bool CannotLead(string? node) => Hangs.HangsAt(node) || Trust.IsWrongAt(node);
 

@@ -2,8 +2,6 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
 using Csmr.Storage;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -12,22 +10,21 @@ public sealed class RetainedEntriesTests
 {
     private const long AllowedBytes = 1L << 50;
 
-    private readonly LocalReplicas _local = new(
-        new SiloName(),
-        new ReplicaPorts(Plans.Store(), static _ => new MemoryJournal(), static _ => throw new NotSupportedException()),
-        Options.Create(new ReplicaOptions { RetainedLogBytes = AllowedBytes, RetainedLogsBytes = AllowedBytes }),
-        TimeProvider.System,
-        NullLogger<LocalReplicas>.Instance);
+    private static readonly Plan Store = Plans.Store();
+
+    private readonly LocalStorage _storage = Storages.Make(
+        new ReplicaPorts(Store, static _ => new MemoryJournal(), static _ => throw new NotSupportedException()),
+        new ReplicaOptions { RetainedLogBytes = AllowedBytes, RetainedLogsBytes = AllowedBytes }).Storage;
 
     [Fact]
     public void GroupsWithAJournal_ShareA32ndOfTheMemory() =>
-        Assert.Equal(_local.Memory.LimitBytes / 32 / _local.Groups.Count, _local.GetRetainedBytesMax(_local.Groups[0]));
+        Assert.Equal(_storage.Memory.LimitBytes / 32 / Store.Groups.Count, _storage.GetRetainedBytesMax(Store.Groups[0]));
 
     [Fact]
     public void AGroupWithoutAJournal_GetsItsShareOfTheOption()
     {
-        var group = _local.Groups[0] with { Durability = Durability.Memory };
+        var group = Store.Groups[0] with { Durability = Durability.Memory };
 
-        Assert.Equal(AllowedBytes / _local.Groups.Count, _local.GetRetainedBytesMax(group));
+        Assert.Equal(AllowedBytes / Store.Groups.Count, _storage.GetRetainedBytesMax(group));
     }
 }

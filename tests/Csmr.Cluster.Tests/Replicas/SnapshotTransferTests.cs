@@ -5,8 +5,6 @@ using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Storage;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -70,10 +68,12 @@ public sealed class SnapshotTransferTests
     public void ReceivedSnapshot_IsPublishedAndNotInstalledYet_WitnessTakesNoneOfItsOwn()
     {
         var store = new FastStore(1) { Stored = new StoredSnapshot(new GroupId("kv"), new Slot(20), 1) };
+        var (storage, reports) = StorageOf(store, new ReplicaOptions { SnapshotJournalBytes = 0 });
         var scheduler = new SnapshotScheduler(
             NodeThatLacksTheLogUpTo(new Slot(20), isWitness: true),
             Plans.Store().Groups[0],
-            LocalOf(store, new ReplicaOptions { SnapshotJournalBytes = 0 }),
+            storage,
+            reports,
             executor: null,
             new ExecutionQueue(replica: null!, pending: null!, static _ => { }, static _ => { }, TimeProvider.System),
             static _ => { },
@@ -86,14 +86,16 @@ public sealed class SnapshotTransferTests
         Assert.Equal(0, store.Saves);
     }
 
-    private static SnapshotTransfer TransferInto(FastStore store, Action<Action<PaxosNode>> step) =>
-        new(Plans.Store().Groups[0], LocalOf(store, new ReplicaOptions()), peers: null!, step, static _ => false);
+    private static SnapshotTransfer TransferInto(FastStore store, Action<Action<PaxosNode>> step)
+    {
+        var (storage, reports) = StorageOf(store, new ReplicaOptions());
+        return new(Plans.Store().Groups[0], storage, reports, peers: null!, step, static _ => false);
+    }
 
-    private static LocalReplicas LocalOf(FastStore store, ReplicaOptions options)
+    private static (LocalStorage Storage, ReplicaReports Reports) StorageOf(FastStore store, ReplicaOptions options)
     {
         var journal = new MemoryJournal();
-        return new LocalReplicas(
-            new SiloName(), new ReplicaPorts(Plans.Store(), _ => journal, _ => store), Options.Create(options), TimeProvider.System, NullLogger<LocalReplicas>.Instance);
+        return Storages.Make(new ReplicaPorts(Plans.Store(), _ => journal, _ => store), options);
     }
 
     private static PaxosNode NodeThatLacksTheLogUpTo(Slot slot, bool isWitness = false)

@@ -40,9 +40,9 @@ internal interface IErasureGrain : IAddressable
 
 /// <summary>See <see cref="IErasureGrain"/>.</summary>
 /// <param name="calls">Has the server's copies of streams of changes.</param>
-/// <param name="local">Null at a server without replicas.</param>
+/// <param name="storage">Null at a server without replicas.</param>
 [GrainType(ReplicaKey.AdministrationPrefix + "erasure"), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant]
-internal sealed class ErasureGrain(CallRunner calls, IOptions<CheckpointOptions> options, LocalReplicas? local = null)
+internal sealed class ErasureGrain(Plan plan, CallRunner calls, IOptions<CheckpointOptions> options, LocalStorage? storage = null)
     : SiloOnlyGrain, IGrainWithStringKey, IErasureGrain
 {
     public Task<bool> HasScheduleAsync() => Task.FromResult(options.Value.EraseWithin is not null);
@@ -57,18 +57,19 @@ internal sealed class ErasureGrain(CallRunner calls, IOptions<CheckpointOptions>
             calls.EraseChanges();
         }
 
-        if (local?.Groups.Select(group => local.GetJournal(group).Files).FirstOrDefault(static one => one is not null) is not { } files)
+        if (storage is null
+            || plan.Groups.Select(group => storage.GetJournal(group).Files).FirstOrDefault(static one => one is not null) is not { } files)
         {
             return new ErasureState(segment, Left: null, IsBusy: false);
         }
 
-        local.Cuts.ExpireForErasure();
+        storage.Cuts.ExpireForErasure();
         var withSnapshots = new List<GroupPlan>();
-        foreach (var group in local.Groups.Where(group => slots.ContainsKey(group.Id.Name)))
+        foreach (var group in plan.Groups.Where(group => slots.ContainsKey(group.Id.Name)))
         {
             var slot = new Slot(slots[group.Id.Name]);
-            local.Snapshots.NoteErased(group.Id, slot);
-            if (local.GetStore(group).EraseBefore(slot))
+            storage.Snapshots.NoteErased(group.Id, slot);
+            if (storage.GetStore(group).EraseBefore(slot))
             {
                 withSnapshots.Add(group);
             }
@@ -82,16 +83,18 @@ internal sealed class ErasureGrain(CallRunner calls, IOptions<CheckpointOptions>
             [] => "old segments that it cannot delete",
             _ => $"an old log of {string.Join(", ", withLogs.Order(StringComparer.Ordinal))}",
         };
-        return new ErasureState(segment, left, local.Snapshots.IsBusyForErasure || withSnapshots.Exists(HasProgressed))
+        return new ErasureState(segment, left, storage.Snapshots.IsBusyForErasure || withSnapshots.Exists(HasProgressed))
         {
             Groups = withLogs is [] ? [] : [.. withLogs ?? [], .. withSnapshots.Select(static group => group.Id.Name)],
         };
 
         string Describe(GroupPlan group) =>
-            local.GetStore(group).ListHolders() is [_, ..] holders ? $"{group.Id} (held by {string.Join(" and ", holders)})" : group.Id.Name;
+            storage.GetStore(group).ListHolders() is [_, ..] holders
+                ? $"{group.Id} (held by {string.Join(" and ", holders)})"
+                : group.Id.Name;
 
         // A cut that is still there has a living reader, which may be busy with other groups.
         bool HasProgressed(GroupPlan group) =>
-            local.GetStore(group).HasProgressed() || (local.Cuts.HasAny(group.Id) && local.GetStore(group).ListHolders().Length > 0);
+            storage.GetStore(group).HasProgressed() || (storage.Cuts.HasAny(group.Id) && storage.GetStore(group).ListHolders().Length > 0);
     }
 }

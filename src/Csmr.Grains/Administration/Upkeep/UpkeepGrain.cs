@@ -101,16 +101,16 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
 {
     private readonly string _layout = PlanLayout.Of(plan);
 
-    private LocalReplicas Local => ServiceProvider.GetRequiredService<LocalReplicas>();
+    private LocalStorage Storage => ServiceProvider.GetRequiredService<LocalStorage>();
 
     public Task<RepairNote[]> ExpectAsync(string group, string id) =>
-        Task.FromResult(Array.ConvertAll(Local.Verifications.Expect(new GroupId(group), id), RepairNote.Of));
+        Task.FromResult(Array.ConvertAll(Storage.Verifications.Expect(new GroupId(group), id), RepairNote.Of));
 
-    public Task<StateDigest?> GetDigestAsync(string group, string id) => Local.Verifications.GetAsync(new GroupId(group), id);
+    public Task<StateDigest?> GetDigestAsync(string group, string id) => Storage.Verifications.GetAsync(new GroupId(group), id);
 
     public Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun, int[] suspects)
     {
-        Local.Verifications.Conclude(
+        Storage.Verifications.Conclude(
             new GroupId(group), id, (VerdictKind)verdict, suspects, begun.Select(static note => note.ToRepair()));
         return Task.CompletedTask;
     }
@@ -126,10 +126,10 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
     public async Task<KeyReport?> SurveyAsync(string group)
     {
         var id = new GroupId(group);
-        var views = Local.GetStore(Local.Groups.First(one => one.Id == id)).Views;
+        var views = Storage.GetStore(plan.Groups.First(one => one.Id == id)).Views;
         using var scope = views.Enter(KeyScans.Holder);
-        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Local.Silo, id)).SurveyKeysAsync()).Survey;
-        return await Local.Scans.HalveBytesAsync(id, survey, views) is var (bytes, half)
+        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Storage.Silo, id)).SurveyKeysAsync()).Survey;
+        return await Storage.Scans.HalveBytesAsync(id, survey, views) is var (bytes, half)
             ? new KeyReport(bytes, survey.HasReceivedKeys, Pack(half), Pack(survey.HalveCalls()))
             : null;
     }

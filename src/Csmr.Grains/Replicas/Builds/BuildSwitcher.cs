@@ -5,6 +5,7 @@ using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas.Builds;
@@ -14,8 +15,8 @@ namespace Csmr.Grains.Replicas.Builds;
 /// grain's turns only.
 /// </summary>
 internal sealed class BuildSwitcher(
-    ILogNode node, GroupPlan group, ExecutionQueue execution, LocalReplicas local, GroupClient groups, IGrainFactory grains,
-    DutyRunner runner, TimeProvider clock)
+    ILogNode node, GroupPlan group, IBuilds builds, ExecutionQueue execution, LocalReplicas local, ReplicaReports reports,
+    GroupClient groups, IGrainFactory grains, DutyRunner runner, TimeProvider clock)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SwitchLimit = TimeSpan.FromSeconds(10);
@@ -141,7 +142,7 @@ internal sealed class BuildSwitcher(
         }
         else if (result.Outcome is { IsNegative: false } && from != to)
         {
-            local.ReportBuild(group.Id, LogLevel.Information, $"has gone over from build {from} to build {to}");
+            reports.ReportBuild(group.Id, LogLevel.Information, $"has gone over from build {from} to build {to}");
         }
     }
 
@@ -149,7 +150,7 @@ internal sealed class BuildSwitcher(
     private async Task<BuildMisfit?> CompareAsync(string from)
     {
         if (group.Machine is not IComparedBuild next || execution.Build is not ({ } code, true) || code.Id != from
-            || node.InForce.Level < Levels.ComparesStoredTypes || local.FindBuilds(group) is { IsWayBack: true })
+            || node.InForce.Level < Levels.ComparesStoredTypes || builds.IsWayBack)
         {
             return null;
         }
@@ -166,6 +167,6 @@ internal sealed class BuildSwitcher(
     {
         _wasRefused = true;
         _obstacle = $"build {to} was refused. {reason}";
-        local.ReportBuild(group.Id, LogLevel.Error, $"stays with build {from}, because {_obstacle} Start a build that fits");
+        reports.ReportBuild(group.Id, LogLevel.Error, $"stays with build {from}, because {_obstacle} Start a build that fits");
     }
 }

@@ -13,7 +13,7 @@ namespace Csmr.Grains.Replicas.Builds;
 /// build, it fetches a state when the group has a build that the server keeps (G4). Used within the log grain's turns only.
 /// </summary>
 internal sealed class BuildWatch(
-    GroupPlan group, IBuilds builds, Slot lastAtStart, ExecutionQueue execution, LeaderFinder leaders, LocalReplicas local,
+    GroupPlan group, IBuilds builds, Slot lastAtStart, ExecutionQueue execution, LeaderFinder leaders, ReplicaReports reports,
     Action<Action<ILogNode>> step, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -60,7 +60,7 @@ internal sealed class BuildWatch(
     private bool FreesBuilds(Slot snapshot, string? build) =>
         !_hasReleased && builds.HasEarlier && KeptBuilds.MayRelease(_running, build, snapshot, lastAtStart);
 
-    private void Report(string? missing) => local.ReportBuild(
+    private void Report(string? missing) => reports.ReportBuild(
         group.Id,
         missing is null ? LogLevel.Information : LogLevel.Warning,
         missing is null

@@ -9,8 +9,8 @@ namespace Csmr.Grains.Replicas.Hangs;
 /// Used within the log grain's turns only.
 /// </summary>
 internal sealed class HangWatch(
-    GroupId group, ILogNode node, ExecutionQueue execution, LeaderHandOver handOver, LocalReplicas local, IGrainFactory grains,
-    TimeProvider clock)
+    GroupId group, ILogNode node, ExecutionQueue execution, LeaderHandOver handOver, LocalReplicas local, HangLog log,
+    IGrainFactory grains, TimeProvider clock)
 {
     private readonly RunningCalls? _running = local.Running.GetValueOrDefault(group);
     private readonly CallAges _ages = new(local.Silo, local.Options.HangLimit, clock);
@@ -45,7 +45,7 @@ internal sealed class HangWatch(
         Own = Array.Find(calls, static call => call.IsHanging);
         if (before is not null && before.Number != Own?.Number)
         {
-            local.HangLog.ReportEnd(group, before);
+            log.ReportEnd(group, before);
             node.Executed(new Slot(execution.AppliedUpTo));
         }
 
@@ -56,7 +56,7 @@ internal sealed class HangWatch(
 
         if (before?.Number != Own.Number)
         {
-            local.HangLog.ReportHang(group, Own);
+            log.ReportHang(group, Own);
             _chosenAtHang = node.Status.ChosenUpTo;
             execution.AbandonCallers();
         }

@@ -3,7 +3,7 @@ using Csmr.Replication.Paxos;
 namespace Csmr.Grains.Replicas.Lanes;
 
 /// <summary>Reports each leadership of a further lane once. That of the first lane is reported as the group's.</summary>
-internal sealed class LaneLog(GroupId group, int lanes, LocalReplicas local)
+internal sealed class LaneLog(GroupId group, int lanes, ReplicaReports reports)
 {
     private readonly Ballot[] _reported = new Ballot[lanes];
 
@@ -14,7 +14,7 @@ internal sealed class LaneLog(GroupId group, int lanes, LocalReplicas local)
             if (statuses[lane] is { Role: NodeRole.Leader, Promised: var ballot } && ballot != _reported[lane])
             {
                 _reported[lane] = ballot;
-                local.ReportLane(group, lane + 1, ballot.ToString());
+                reports.ReportLane(group, lane + 1, ballot.ToString());
             }
         }
     }

@@ -12,7 +12,7 @@ namespace Csmr.Grains.Replicas.Membership;
 /// Used within the log grain's turns only.
 /// </summary>
 internal sealed class ReplicaRemoval(
-    GroupPlan group, LocalReplicas local, LeaderFinder leaders, IGrainFactory grains, TimeProvider clock)
+    GroupPlan group, LocalStorage storage, ReplicaReports reports, LeaderFinder leaders, IGrainFactory grains, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -30,8 +30,8 @@ internal sealed class ReplicaRemoval(
 
     /// <summary>Writes the record again from time to time, so that the journal can delete its old segments.</summary>
     public Task RenewAsync() =>
-        IsDue() && local.GetJournal(group) is var journal
-        && (journal.HeldBytes(group.Id) >= local.Snapshots.ComputeDueBytes(local.Options) || journal.HoldsRetired(group.Id))
+        IsDue() && storage.GetJournal(group) is var journal
+        && (journal.HeldBytes(group.Id) >= storage.Snapshots.ComputeDueBytes(storage.Options) || journal.HoldsRetired(group.Id))
             ? WriteRecordAsync()
             : Task.CompletedTask;
 
@@ -40,7 +40,7 @@ internal sealed class ReplicaRemoval(
     {
         await replica.DiscardAsync();
         await ClearAsync();
-        local.ReportFreed(group.Id, replica.Node.Options.Self);
+        reports.ReportFreed(group.Id, replica.Node.Options.Self);
     }
 
     /// <summary>Deletes the log and the snapshots. No replica may run.</summary>
@@ -48,18 +48,18 @@ internal sealed class ReplicaRemoval(
     {
         await WriteRecordAsync();
         await ClearSnapshotsAsync();
-        local.Cuts.Forget(group.Id);
-        local.Verifications.ForgetLast(group.Id);
+        storage.Cuts.Forget(group.Id);
+        storage.Verifications.ForgetLast(group.Id);
     }
 
     /// <summary>K2: a later replica must not find the snapshots, because the state may have been wrong.</summary>
     public Task ClearSnapshotsAsync()
     {
-        local.Snapshots.Forget(group.Id);
-        return local.GetStore(group).ClearAsync();
+        storage.Snapshots.Forget(group.Id);
+        return storage.GetStore(group).ClearAsync();
     }
 
-    private Task WriteRecordAsync() => local.GetJournal(group).AppendAsync(group.Id, [JournalRecord.Removal]);
+    private Task WriteRecordAsync() => storage.GetJournal(group).AppendAsync(group.Id, [JournalRecord.Removal]);
 
     private bool IsDue()
     {

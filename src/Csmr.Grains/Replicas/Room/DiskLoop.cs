@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>Measures the free space of the data directory for <see cref="ServerDisk"/>.</summary>
-internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context, ILogger<DiskLoop> logger)
+internal sealed partial class DiskLoop(LocalReplicas local, LocalStorage storage, LoopContext context, ILogger<DiskLoop> logger)
     : BackgroundLoop("disk-room", OnFailure.Retry(TimeSpan.FromSeconds(1)), context)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -23,27 +23,27 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
         unit: null,
         "The share of a server's disk that is used, or kept for its next snapshots. From 1 on, the disk counts as full");
 
-    private ServerDisk Disk => local.Disk;
+    private ServerDisk Disk => storage.Disk;
 
     /// <summary>Finds a server of this process whose next snapshots need the room that a checkpoint on a disk would take.</summary>
     public static string? FindServerWithoutRoom(Space disk) => Watched.FirstOrDefault(one => one.Value.LacksRoomForCopy(disk)).Key;
 
     protected override Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        if (local.MeasureDisk is not { } measure)
+        if (storage.MeasureDisk is not { } measure)
         {
             return Task.FromResult<TimeSpan?>(null);
         }
 
         // A snapshot that begins or ends during the measurement has a file on the disk too.
-        var wasWriting = local.Snapshots.IsBusy;
+        var wasWriting = storage.Snapshots.IsBusy;
         if (measure() is { Bytes: > 0 } space)
         {
             var wasFull = Disk.Shortage is not null;
-            var copies = local.Groups.Sum(group => local.GetStore(group).CopyBytes);
+            var copies = local.Groups.Sum(group => storage.GetStore(group).CopyBytes);
             var servers = local.HasAllNodes ? local.Nodes.Count : 1;
-            var need = new DiskNeed(local.Snapshots.AllBytes, local.Snapshots.GrowthBytes, servers, copies);
-            Disk.Note(space, need, wasWriting || local.Snapshots.IsBusy);
+            var need = new DiskNeed(storage.Snapshots.AllBytes, storage.Snapshots.GrowthBytes, servers, copies);
+            Disk.Note(space, need, wasWriting || storage.Snapshots.IsBusy);
             Watched.TryAdd(local.Silo, Disk);
             Report(wasFull);
         }

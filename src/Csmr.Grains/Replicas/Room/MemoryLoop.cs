@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>Reports <see cref="ServerMemory"/> in the log and in metrics, and tells it the results of full collections of garbage.</summary>
-internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext context, ILogger<MemoryLoop> logger)
+internal sealed partial class MemoryLoop(LocalStorage storage, LoopContext context, ILogger<MemoryLoop> logger)
     : BackgroundLoop("memory", OnFailure.Retry(TimeSpan.FromSeconds(1)), context)
 {
     private const double WarningFill = 0.7;
@@ -34,11 +34,11 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
         Meter.CreateObservableGauge("csmr.memory.used", MeasureUses, "By", "The memory that a service holds at a server, for one use");
     }
 
-    private ServerMemory Memory => local.Memory;
+    private ServerMemory Memory => storage.Memory;
 
     protected override Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        Watched.TryAdd(local.Silo, Memory);
+        Watched.TryAdd(storage.Silo, Memory);
         ReadLastCollection();
         foreach (var service in Memory.Services)
         {
@@ -48,7 +48,7 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
         return Task.FromResult<TimeSpan?>(Pause);
     }
 
-    protected override void OnEnded() => Watched.TryRemove(KeyValuePair.Create(local.Silo, Memory));
+    protected override void OnEnded() => Watched.TryRemove(KeyValuePair.Create(storage.Silo, Memory));
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 
@@ -70,9 +70,9 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
             _collectedAt = Clock.GetTimestamp();
 
             // A snapshot may hold a second copy of a state. That is no growth.
-            var explained = (Memory.Used.AllBytes * (local.Snapshots.IsBusy ? 2 : 1)) + (Memory.LimitBytes / UsualInLimit);
+            var explained = (Memory.Used.AllBytes * (storage.Snapshots.IsBusy ? 2 : 1)) + (Memory.LimitBytes / UsualInLimit);
             var estimated = Memory.Services.Where(static one => one.IsEstimated).Sum(static one => one.Used[MemoryUse.Data]);
-            Memory.Uncounted.Note(last.PromotedBytes / local.ServersInProcess, explained, estimated);
+            Memory.Uncounted.Note(last.PromotedBytes / storage.ServersInProcess, explained, estimated);
         }
         else if (Clock.GetElapsedTime(_collectedAt) >= CollectionCounts)
         {
@@ -93,12 +93,12 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
         else if (wasFull && fill < WarningFill)
         {
             _reported[service] = false;
-            LogRoom(local.Silo, service.Name);
+            LogRoom(storage.Silo, service.Name);
         }
         else if (!isReported && fill >= WarningFill)
         {
             _reported[service] = false;
-            LogFilling(service.Name, (int)(100 * fill), local.Silo);
+            LogFilling(service.Name, (int)(100 * fill), storage.Silo);
         }
         else if (fill < WarningFill / 2)
         {

@@ -8,7 +8,8 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// S9: has the journal keep executed entries, and reads them for a peer that lags. So that peer needs no snapshot. Used within the log
 /// grain's turns only.
 /// </summary>
-internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplicas local, Action<Action<ILogNode>> step)
+internal sealed class JournalCatchUp(
+    ILogNode node, GroupPlan group, LocalStorage storage, ReplicaReports reports, Action<Action<ILogNode>> step)
 {
     private const int KeptPercent = 10;
 
@@ -21,19 +22,19 @@ internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplic
     private const int LogsBeforePause = 2;
     private const int KeepTicks = 8;
 
-    private readonly IJournal _journal = local.GetJournal(group);
+    private readonly IJournal _journal = storage.GetJournal(group);
     private long _keptBytes;
     private long _ticks;
 
     private long ReachBytes => Math.Max(
-        ReachInStates * local.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * local.Options.SnapshotJournalBytes);
+        ReachInStates * storage.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * storage.Options.SnapshotJournalBytes);
 
     /// <summary>Tells the journal what to keep, and the node whether to take old entries.</summary>
     /// <param name="isBusy">Whether the replica executes entries, or takes a snapshot. Without that, a pause would free nothing.</param>
     public void Tick(bool isBusy)
     {
         // FS1: old entries come faster than they are executed, and a start must hold the whole log.
-        node.PauseCatchUp(isBusy && _journal.HeldBytes(group.Id) / LogsBeforePause >= local.Memory.LogBytesMax);
+        node.PauseCatchUp(isBusy && _journal.HeldBytes(group.Id) / LogsBeforePause >= storage.Memory.LogBytesMax);
         if (_ticks++ % KeepTicks == 0)
         {
             UpdateKeptBytes();
@@ -53,9 +54,9 @@ internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplic
 
     public void Read(JournalRead read) => _ = ReadAsync(read, ReachBytes);
 
-    private long ChooseKeptBytes() => local.Disk.IsNearlyFull || local.Disk.Shortage is not null ? 0
-        : node.HasPeerFarBehind ? KeptSnapshotsForPeer * Math.Max(local.Snapshots.AllBytes, local.Options.SnapshotJournalBytes)
-        : local.Snapshots.AllBytes * KeptPercent / 100;
+    private long ChooseKeptBytes() => storage.Disk.IsNearlyFull || storage.Disk.Shortage is not null ? 0
+        : node.HasPeerFarBehind ? KeptSnapshotsForPeer * Math.Max(storage.Snapshots.AllBytes, storage.Options.SnapshotJournalBytes)
+        : storage.Snapshots.AllBytes * KeptPercent / 100;
 
     private async Task ReadAsync(JournalRead read, long reachBytes)
     {
@@ -74,7 +75,7 @@ internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplic
         catch (Exception cause)
         {
             // The peer gets a snapshot instead.
-            local.ReportFailedDuty(group.Id, "catch-up", cause);
+            reports.ReportFailedDuty(group.Id, "catch-up", cause);
         }
 
         GrainMeter.EntriesFromJournal.AddSeveral(found.Entries.Count);

@@ -19,13 +19,12 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="group">Its group.</param>
-/// <param name="local">The replicas of this silo.</param>
 /// <param name="executor">The replica grain, which has the state; null at a witness.</param>
 /// <param name="execution">Tells how far that is.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="clock">The time.</param>
 internal sealed class SnapshotScheduler(
-    ILogNode node, GroupPlan group, LocalReplicas local, IReplicaGrain? executor, ExecutionQueue execution,
+    ILogNode node, GroupPlan group, LocalStorage storage, ReplicaReports reports, IReplicaGrain? executor, ExecutionQueue execution,
     Action<Action<ILogNode>> step, TimeProvider clock)
 {
     /// <summary>Ticks between two checks of the journal.</summary>
@@ -45,10 +44,10 @@ internal sealed class SnapshotScheduler(
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseWhileFull = TimeSpan.FromSeconds(2);
 
-    private readonly IJournal _journal = local.GetJournal(group);
-    private readonly ReplicaStore _store = local.GetStore(group);
-    private readonly ReplicaMemory _memory = local.GetMemory(group);
-    private readonly TableSnapshots _tables = new(node, group, local, clock);
+    private readonly IJournal _journal = storage.GetJournal(group);
+    private readonly ReplicaStore _store = storage.GetStore(group);
+    private readonly ReplicaMemory _memory = storage.GetMemory(group);
+    private readonly TableSnapshots _tables = new(node, group, storage, reports, clock);
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
     private long _ticks;
     private bool _hasTaken;
@@ -71,13 +70,13 @@ internal sealed class SnapshotScheduler(
     /// <summary>
     /// Awaits a snapshot after a switch of builds. If the store already has that one, for example from a peer, it only verifies it.
     /// </summary>
-    public BuildWatch? Builds { get; set; }
+    public BuildWatch? Builds { get; init; }
 
     /// <summary>Why this replica can take no more data. A witness has no state in memory.</summary>
     public RoomReport Room => new(executor is null ? null : Shortage.Worse(_memory.Service.Shortage, _ofState), Disk?.Shortage);
 
     /// <summary>FS5: whether the log has grown to twice its size while snapshots are written. A start must hold all of it in memory.</summary>
-    public bool IsBehind => HasWork && _failures == 0 && _journal.HeldBytes(group.Id) / LogsBeforeWait >= local.Memory.LogBytesMax;
+    public bool IsBehind => HasWork && _failures == 0 && _journal.HeldBytes(group.Id) / LogsBeforeWait >= storage.Memory.LogBytesMax;
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
@@ -89,11 +88,11 @@ internal sealed class SnapshotScheduler(
     private bool IsLoadedWhole => group.Machine.Definition.IsLoadedWhole || node.InForce.Level < Levels.StreamsSnapshots;
 
     private MachineEstimate? Estimate =>
-        field ??= executor is not null && _memory.Service.IsEstimated ? new MachineEstimate(_memory, local.Memory, execution) : null;
+        field ??= executor is not null && _memory.Service.IsEstimated ? new MachineEstimate(_memory, storage.Memory, execution) : null;
 
     private bool IsRequested => _requested > Slot.None && _tables.MayCopy;
 
-    private ServerDisk? Disk => group.Durability == Durability.Memory ? null : local.Disk;
+    private ServerDisk? Disk => group.Durability == Durability.Memory ? null : storage.Disk;
 
     /// <summary>
     /// Requests a snapshot for a peer. An idle group would take none by itself. Repeated requests for one slot lead to one snapshot.
@@ -137,7 +136,7 @@ internal sealed class SnapshotScheduler(
         var size = MeasureState(stored);
         Estimate?.Update(size.Snapshot);
         _ofState = IsLoadedWhole ? size.FindShortage(group.Id) : null;
-        local.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
+        storage.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
         if (!Taking.IsCompleted || !_nextTry.IsOver)
         {
             return;
@@ -167,7 +166,7 @@ internal sealed class SnapshotScheduler(
     // ER3: a new replica would get these entries, and write them to its disk.
     private void DropErased(StoredSnapshot? stored)
     {
-        if (local.Snapshots.FindErased(group.Id) is var erased && erased > _dropped && stored?.Slot >= erased)
+        if (storage.Snapshots.FindErased(group.Id) is var erased && erased > _dropped && stored?.Slot >= erased)
         {
             step(node => _dropped = node.TryDropUpTo(erased) ? erased : _dropped);
         }
@@ -198,7 +197,7 @@ internal sealed class SnapshotScheduler(
         {
             step(static node => node.FetchSnapshot());
         }
-        else if (!isHanging && newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin(group.Id))
+        else if (!isHanging && newest <= node.Status.ChosenUpTo && storage.Snapshots.TryBegin(group.Id))
         {
             // A snapshot that is ahead of the log was received, and is about to be installed. The log must not begin behind it before that (S1).
             Taking = TakeAsync(isDue || _tables.IsDue ? Slot.None : _requested, newest);
@@ -211,7 +210,7 @@ internal sealed class SnapshotScheduler(
     /// </summary>
     private long ComputeDueBytes()
     {
-        var bytes = Math.Min(local.Snapshots.ComputeDueBytes(local.Options), local.Memory.LogBytesMax);
+        var bytes = Math.Min(storage.Snapshots.ComputeDueBytes(storage.Options), storage.Memory.LogBytesMax);
         bytes = Math.Min(Math.Min(bytes, _tables.JournalBytesMax), Disk?.GrowthBytesMax ?? long.MaxValue);
         var members = node.Configuration.Members;
         return _hasTaken ? bytes : bytes * (1 + members.Count(member => member.Id.Ordinal < node.Options.Self.Ordinal)) / Math.Max(1, members.Count);
@@ -227,7 +226,7 @@ internal sealed class SnapshotScheduler(
         return new StateSize(newest?.FileBytes ?? 0, growth);
     }
 
-    private long MeasureMemory() => local.Memory.Used.AllBytes + local.Memory.Uncounted.Bytes;
+    private long MeasureMemory() => storage.Memory.Used.AllBytes + storage.Memory.Uncounted.Bytes;
 
     private async Task TakeAsync(Slot atLeast, Slot newest)
     {
@@ -256,8 +255,8 @@ internal sealed class SnapshotScheduler(
                 _tables.Copy(view!);
             }
 
-            local.Snapshots.Note(saved);
-            local.Snapshots.NoteGrowth(group.Id, 0);
+            storage.Snapshots.Note(saved);
+            storage.Snapshots.NoteGrowth(group.Id, 0);
             _hasTaken = true;
             _failures = 0;
             _heldBytesAtSnapshot = heldBytes;
@@ -275,11 +274,11 @@ internal sealed class SnapshotScheduler(
         {
             // The journal grows until the next try succeeds.
             _nextTry = Deadline.After(PauseAfterFailure * (1 << Math.Min(_failures++, PauseDoublingsMax)), clock);
-            local.ReportNoSnapshot(group.Id, cause);
+            reports.ReportNoSnapshot(group.Id, cause);
         }
         finally
         {
-            local.Snapshots.End();
+            storage.Snapshots.End();
         }
     }
 

@@ -9,17 +9,17 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// them. Used within the log grain's turns only.
 /// </summary>
 /// <param name="group">The group.</param>
-/// <param name="local">The replicas of this silo.</param>
 /// <param name="peers">The other replicas.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="request">Requests a snapshot that contains a slot, for a peer. Returns whether the peer should wait.</param>
 internal sealed class SnapshotTransfer(
-    GroupPlan group, LocalReplicas local, PeerLinks peers, Action<Action<ILogNode>> step, Func<Slot, bool> request)
+    GroupPlan group, LocalStorage storage, ReplicaReports reports, PeerLinks peers, Action<Action<ILogNode>> step,
+    Func<Slot, bool> request)
 {
     /// <summary>The largest size of a part. One part is in flight at a time.</summary>
     private const int PartBytesMax = 256 << 10;
 
-    private readonly ISnapshotStore _store = local.GetStore(group).Files;
+    private readonly ISnapshotStore _store = storage.GetStore(group).Files;
     private Task _writing = Task.CompletedTask;
     private IIncomingSnapshot? _incoming;
     private Slot _incomingSlot;
@@ -70,7 +70,7 @@ internal sealed class SnapshotTransfer(
         }
         catch (Exception cause)
         {
-            local.ReportPartNotSent(group.Id, cause);
+            reports.ReportPartNotSent(group.Id, cause);
         }
     }
 
@@ -83,8 +83,8 @@ internal sealed class SnapshotTransfer(
             var (offset, published) = await LongWork.RunAsync(() => Write(part)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (published is { } snapshot)
             {
-                local.Snapshots.Note(snapshot);
-                var start = await LongWork.RunAsync(() => local.GetStore(group).ReadStart(snapshot));
+                storage.Snapshots.Note(snapshot);
+                var start = await LongWork.RunAsync(() => storage.GetStore(group).ReadStart(snapshot));
                 step(node => node.Install(start));
             }
             else
@@ -94,7 +94,7 @@ internal sealed class SnapshotTransfer(
         }
         catch (Exception cause)
         {
-            local.ReportNoSnapshot(group.Id, cause);
+            reports.ReportNoSnapshot(group.Id, cause);
             step(node => Reject(node, cause));
         }
     }

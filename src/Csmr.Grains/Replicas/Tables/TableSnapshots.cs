@@ -9,7 +9,7 @@ using Csmr.Replication.Tables;
 namespace Csmr.Grains.Replicas.Tables;
 
 /// <summary>The part of a replica's snapshots that concerns its tables. Used within the log grain's turns only.</summary>
-internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplicas local, TimeProvider clock)
+internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorage storage, ReplicaReports reports, TimeProvider clock)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReleasePause = TimeSpan.FromSeconds(2);
@@ -18,8 +18,8 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     // A peer that waits asks again much sooner.
     private static readonly TimeSpan RequestLife = TimeSpan.FromSeconds(10);
 
-    private readonly ReplicaStore _store = local.GetStore(group);
-    private readonly ReplicaMemory _memory = local.GetMemory(group);
+    private readonly ReplicaStore _store = storage.GetStore(group);
+    private readonly ReplicaMemory _memory = storage.GetMemory(group);
     private Deadline _nextCopy;
     private Deadline _nextRelease;
     private Deadline _nextTidy;
@@ -31,21 +31,21 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     public bool IsDue { get; private set; }
 
     /// <summary>Whether a file for a peer may begin. On a disk without room, it would stop the journal.</summary>
-    public bool MayCopy => _store.Tables is null || (IsReadyToCopy && local.Disk.BytesMissingForCopy == 0);
+    public bool MayCopy => _store.Tables is null || (IsReadyToCopy && storage.Disk.BytesMissingForCopy == 0);
 
     /// <summary>Whether the replica is on disk, and no peer has asked for a file lately.</summary>
     public bool HasNoRequest => _store.Tables is not null && _requestEnd.IsOver;
 
     /// <summary>A start executes the log with cold rows, so it must be short. But a snapshot should not write mostly its head.</summary>
     public long JournalBytesMax => _store.Tables?.Catalog is { } catalog
-        ? Math.Max(local.Options.SnapshotJournalBytes, catalog.HeadBytes * local.Options.SnapshotJournalPercent / 100)
+        ? Math.Max(storage.Options.SnapshotJournalBytes, catalog.HeadBytes * storage.Options.SnapshotJournalPercent / 100)
         : long.MaxValue;
 
     private bool IsReadyToCopy => _store.Copying.IsCompleted && _nextCopy.IsOver;
 
     /// <summary>Tells the replica's account where its rows are, and whether they can move.</summary>
     public void NotePlace() => _memory.RowUse = _store.Tables is not null ? MemoryUse.Changes
-        : _store.MayMove && local.Tables.Allows(node.InForce) ? MemoryUse.Rows
+        : _store.MayMove && storage.Tables.Allows(node.InForce) ? MemoryUse.Rows
         : MemoryUse.Data;
 
     /// <summary>Looks at the tables.</summary>
@@ -59,10 +59,10 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
         if (_store.Tables is { } tables)
         {
             tables.RequireIntact();
-            local.Tables.Note(group.Id, hasExecuted ? changedBytes ?? 0 : 0, isOnDisk: true);
+            storage.Tables.Note(group.Id, hasExecuted ? changedBytes ?? 0 : 0, isOnDisk: true);
             _isMoving = false;
             var hasDeleted = hasExecuted && (tables.HasSlowChanges || tables.Catalog?.IsMuchLargerThan(rowBytes) == true);
-            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || hasDeleted || local.Tables.MustWriteChanges(group.Id);
+            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || hasDeleted || storage.Tables.MustWriteChanges(group.Id);
             _store.CompactSlowRange(tables);
             ReleaseFiles(tables.Catalog);
             Tidy();
@@ -70,8 +70,8 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
         else if (changedBytes is { } bytes)
         {
             var mayMove = _memory.RowUse == MemoryUse.Rows;
-            local.Tables.Note(group.Id, mayMove ? bytes : 0, isOnDisk: false);
-            _isMoving = mayMove && local.Tables.MustMove(group.Id);
+            storage.Tables.Note(group.Id, mayMove ? bytes : 0, isOnDisk: false);
+            _isMoving = mayMove && storage.Tables.MustMove(group.Id);
             IsDue = _isMoving;
         }
     }
@@ -101,7 +101,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
 
         try
         {
-            return await LongWork.RunAsync(() => local.TryMove(group));
+            return await LongWork.RunAsync(() => storage.TryMove(group));
         }
         finally
         {
@@ -135,18 +135,18 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
         catch (Exception cause)
         {
             _nextCopy = Deadline.After(PauseAfterFailure, clock);
-            local.ReportPartNotSent(group.Id, cause);
+            reports.ReportPartNotSent(group.Id, cause);
         }
     }
 
     // If no other replica has room either, the peer waits until an operator acts.
     private void ReportLackOfRoom()
     {
-        if (_store.Tables is not null && IsReadyToCopy && local.Disk.BytesMissingForCopy is > 0 and var missing)
+        if (_store.Tables is not null && IsReadyToCopy && storage.Disk.BytesMissingForCopy is > 0 and var missing)
         {
             _nextCopy = Deadline.After(PauseAfterFailure, clock);
             var reason = $"its disk lacks {(missing >> 20) + 1} MiB for a copy of its states. Give the server a larger disk";
-            local.ReportPartNotSent(group.Id, new IOException(reason));
+            reports.ReportPartNotSent(group.Id, new IOException(reason));
         }
     }
 

@@ -1,0 +1,18 @@
+using Csmr.Grains.Groups;
+using Csmr.Grains.Silos;
+
+namespace Csmr.Grains.Replicas;
+
+/// <summary>
+/// The services of the silo from which a <see cref="RunningReplica"/> builds its parts. A part gets only those that it uses.
+/// </summary>
+internal sealed record ReplicaServices(
+    LocalReplicas Local,
+    LocalStorage Storage,
+    ReplicaReports Reports,
+    SiloMap Silos,
+    GroupClient Groups,
+    AgreedLevels Levels,
+    IMessageCalls Messages,
+    IGrainFactory Grains,
+    TimeProvider Clock);
