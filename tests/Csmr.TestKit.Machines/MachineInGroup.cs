@@ -21,7 +21,7 @@ public sealed class MachineInGroup
     }
 
     /// <summary>The number of calls that met a defect of the machine.</summary>
-    public long Faults => _executor.Faults;
+    public long Faults => _executor.Faults.Count;
 
     /// <summary>From now on the machine is a later version.</summary>
     /// <param name="version">The version.</param>

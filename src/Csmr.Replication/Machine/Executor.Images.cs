@@ -59,11 +59,11 @@ internal sealed partial class Executor
                 return image.ToArray();
             }
         }
-        catch (Exception exception) when (IsAtEveryReplica(exception))
+        catch (Exception exception) when (Faults.IsAtEveryReplica(exception))
         {
             if (image.Length <= MachineImages.BytesMax)
             {
-                NoteFault(invocation.Operation.Name, exception);
+                Faults.Note(invocation.Operation.Name, exception);
             }
         }
 
@@ -95,9 +95,9 @@ internal sealed partial class Executor
             RolledBack?.Invoke(invocation);
             return true;
         }
-        catch (Exception exception) when (IsAtEveryReplica(exception))
+        catch (Exception exception) when (Faults.IsAtEveryReplica(exception))
         {
-            NoteFault(invocation.Operation.Name, exception);
+            Faults.Note(invocation.Operation.Name, exception);
             return false;
         }
     }

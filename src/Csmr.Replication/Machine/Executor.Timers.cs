@@ -3,7 +3,7 @@ namespace Csmr.Replication.Machine;
 /// <content>What time changes without a call (<see cref="ITimedStateMachine"/>). Asking for it changes no replicated state.</content>
 internal sealed partial class Executor
 {
-    public DueCalls Due => new(self, _machine, Locations, Failed);
+    public DueCalls Due => new(self, _machine, Locations, Faults.Failed);
 
     /// <summary>Whether a read would get another answer at the present time than at the time of the last entry (E2, <see cref="IAgingStateMachine"/>).</summary>
     public bool IsOutdated(ReadOnlyMemory<byte> packed, in ApplyContext last, long nowMs)

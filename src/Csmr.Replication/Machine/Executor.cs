@@ -20,11 +20,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private IStateMachine _machine = factory.Create();
     private bool _isStateReplaced;
 
-    /// <summary>The number of invocations that met a defect of the state machine.</summary>
-    public long Faults { get; private set; }
-
-    /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state. It does not affect the outcome.</summary>
-    public Action<string, Exception, string?>? Failed { get; set; }
+    public ExecutionFaults Faults { get; } = new(factory);
 
     /// <summary>Called for each update that is rolled back. Not part of the replicated state.</summary>
     public Action<Invocation>? RolledBack { get; set; }
@@ -121,9 +117,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             return Dispatch(packed, invocation, originalGroup, context);
         }
         catch (Exception exception)
-            when (isRead ? exception is not (InvariantBrokenException or IDiskFailure) : IsAtEveryReplica(exception))
+            when (isRead ? exception is not (InvariantBrokenException or IDiskFailure) : Faults.IsAtEveryReplica(exception))
         {
-            return Fail(invocation.Operation.Title, exception, factory.Definition.IsEntity ? GetKey(invocation) : null);
+            return Faults.Fail(invocation.Operation.Title, exception, factory.Definition.IsEntity ? GetKey(invocation) : null);
         }
     }
 
@@ -143,7 +139,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         // Lists and hints read all machines of the group, whichever original group they name.
         if (MessageOperations.IsList(invocation))
         {
-            return new GroupOutboxes(this).List(invocation);
+            return new GroupOutboxes(Machines, factory.Level).List(invocation);
         }
 
         if (invocation.Operation.IsHint)
@@ -195,7 +191,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private Outcome Deliver(IStateMachine machine, Invocation step, in ApplyContext context)
     {
         Prepared?.DropAll();
-        return new MessageSteps(this, machine, context).Execute(step);
+        return new MessageSteps(Faults, machine, context).Execute(step);
     }
 
     public ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? factory.Describe(at, self) : at;
@@ -218,24 +214,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
         catch (Exception exception) when (exception is not (InvariantBrokenException or IDiskFailure))
         {
-            return Fail(nameof(IFollowableStore.ReadFrom), exception);
+            return Faults.Fail(nameof(IFollowableStore.ReadFrom), exception);
         }
     }
-
-    private void NoteFault(string operation, Exception exception, string? key = null)
-    {
-        Faults++;
-        Failed?.Invoke(operation, exception, key);
-    }
-
-    public Outcome Fail(string operation, Exception exception, string? key = null)
-    {
-        NoteFault(operation, exception, key);
-        return DescribeFault(operation, exception);
-    }
-
-    public Outcome DescribeFault(string operation, Exception exception) => Outcome.Fault(
-        "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
 
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> packed) =>
@@ -256,9 +237,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
                 : TransferOperations.IsMove(invocation.Operation.Name) ? Locations.GetFootprint(invocation)
                 : StateTransfer.GetFootprint(invocation);
         }
-        catch (Exception exception) when (IsAtEveryReplica(exception))
+        catch (Exception exception) when (Faults.IsAtEveryReplica(exception))
         {
-            NoteFault(invocation.Operation.Name, exception);
+            Faults.Note(invocation.Operation.Name, exception);
             return Footprint.Everything;
         }
     }
@@ -285,9 +266,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             {
                 machine.Raise(factory.Version);
             }
-            catch (Exception exception) when (IsAtEveryReplica(exception))
+            catch (Exception exception) when (Faults.IsAtEveryReplica(exception))
             {
-                NoteFault(nameof(IStateMachine.Raise), exception);
+                Faults.Note(nameof(IStateMachine.Raise), exception);
             }
         }
     }
@@ -317,13 +298,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             throw new WireFormatException($"machine '{factory.Definition.Name}' does not take its snapshot: {exception.GetType().Name}: {exception.Message}");
         }
     }
-
-    public bool IsAtEveryReplica(Exception exception) =>
-        !LocalFailures.IsOfProcess(exception) && exception is not MissingBuildException && !IsMissingAssembly(exception);
-
-    /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
-    private bool IsMissingAssembly(Exception exception) =>
-        factory.Level >= Levels.StopsWithoutAssembly && LocalFailures.IsOfAssembly(exception);
 
     private static bool IsGroupOperation(Invocation invocation) => invocation.Operation.Name[0] == '$';
 

@@ -25,11 +25,11 @@ internal sealed class MethodExecutor(Executor executor)
             using var running = executor.Running?.Enter(step, packed);
             return runner.Run(step, home, agreed, executor.ToEntry(own), out homeChange);
         }
-        catch (Exception exception) when (executor.IsAtEveryReplica(exception))
+        catch (Exception exception) when (executor.Faults.IsAtEveryReplica(exception))
         {
             return isHome
-                ? executor.Fail(step.Operation.Title, exception, Executor.GetKey(step))
-                : executor.DescribeFault(step.Operation.Title, exception);
+                ? executor.Faults.Fail(step.Operation.Title, exception, Executor.GetKey(step))
+                : executor.Faults.Describe(step.Operation.Title, exception);
         }
     }
 }

@@ -91,13 +91,13 @@ public sealed class ReplicatedMachine
     public Suspicion Suspicion { get; private set; } = Suspicion.None;
 
     /// <summary>The number of commands that met a defect of the state machine.</summary>
-    public long Faults => _executor.Faults;
+    public long Faults => _executor.Faults.Count;
 
     /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state.</summary>
     public Action<string, Exception, string?>? Failed
     {
-        get => _executor.Failed;
-        set => _executor.Failed = value;
+        get => _executor.Faults.Failed;
+        set => _executor.Faults.Failed = value;
     }
 
     /// <summary>Counts the calls; null if no balancer needs them.</summary>

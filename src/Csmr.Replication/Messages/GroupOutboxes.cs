@@ -18,16 +18,16 @@ public sealed class GroupOutboxes
 {
     private readonly (GroupId OriginalGroup, Outbox Outbox)[] _all;
 
-    internal GroupOutboxes(Executor executor)
+    internal GroupOutboxes(IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> machines, int level)
     {
         _all =
         [
-            .. executor.Machines.Where(static one => one.Machine is IMessageSender)
+            .. machines.Where(static one => one.Machine is IMessageSender)
                 .OrderBy(static one => one.OriginalGroup.Name, StringComparer.Ordinal)
                 .Select(static one => (one.OriginalGroup, ((IMessageSender)one.Machine).Outbox.Copy())),
         ];
-        Level = executor.Factory.Level;
-        FailingCalls = executor.Machines.Sum(static one => (one.Machine as IRetryingMachine)?.FailingCalls ?? 0);
+        Level = level;
+        FailingCalls = machines.Sum(static one => (one.Machine as IRetryingMachine)?.FailingCalls ?? 0);
     }
 
     /// <summary>The level of the group.</summary>
@@ -42,7 +42,7 @@ public sealed class GroupOutboxes
     /// <summary>Captures them for any thread. MS1: the messages of steps that may still be rolled back are left out.</summary>
     public static GroupOutboxes Capture(ReplicatedMachine group)
     {
-        var outboxes = new GroupOutboxes(group.Executor);
+        var outboxes = new GroupOutboxes(group.Executor.Machines, group.Level);
         foreach (var step in group.UndecidedSteps)
         {
             group.Executor.Read(step.Invocation, out var originalGroup);

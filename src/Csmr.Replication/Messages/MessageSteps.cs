@@ -4,7 +4,7 @@ using Csmr.Replication.Machine;
 namespace Csmr.Replication.Messages;
 
 /// <summary>Executes the <see cref="MessageOperations"/> of one key, on the machine that has it.</summary>
-internal readonly struct MessageSteps(Executor executor, IStateMachine machine, ApplyContext entry)
+internal readonly struct MessageSteps(ExecutionFaults faults, IStateMachine machine, ApplyContext entry)
 {
     private Outbox Outbox => ((IMessageSender)machine).Outbox;
 
@@ -95,9 +95,9 @@ internal readonly struct MessageSteps(Executor executor, IStateMachine machine, 
         {
             return ((IMessageReceiver)machine).Receive(message, entry with { Trace = message.Trace });
         }
-        catch (Exception cause) when (executor.IsAtEveryReplica(cause))
+        catch (Exception cause) when (faults.IsAtEveryReplica(cause))
         {
-            return MessageFailure.Of(executor.Fail(message.Method, cause, message.To.Key), isTemporary: false);
+            return MessageFailure.Of(faults.Fail(message.Method, cause, message.To.Key), isTemporary: false);
         }
     }
 

@@ -39,7 +39,8 @@ internal sealed class AtomicMulticast : IOrderedActions
         _steps = new StepExecutor(self, executor, sessions, language, _moves, _entry);
         _undecided = new UndecidedSteps(executor, _steps, _entry);
         _runner = new OwnSteps(_steps, _undecided, Channels, _entry);
-        _tentative = new TentativeSteps(executor, _steps, _undecided, _runner, _entry);
+        var shared = new SharedRuns(executor.Factory, new MethodExecutor(executor), _steps, _entry);
+        _tentative = new TentativeSteps(_steps, _undecided, _runner, shared, _entry);
         _owed = new OwedMessages(_order, Channels);
         _stuck = new StuckCalls(_order, Requests, Channels, _steps, _undecided, _owed);
         _dropped = new DroppedCalls(Requests);
@@ -160,7 +161,7 @@ internal sealed class AtomicMulticast : IOrderedActions
     public void Restore(ref WireReader reader, int level)
     {
         _clock.Restore(reader.Number());
-        new OrderSnapshot(_self, _executor, _steps).Read(_order, ref reader, level);
+        new OrderSnapshot(_self, _steps).Read(_order, ref reader, level);
         foreach (var operation in _order.All)
         {
             SnapshotRules.Require(Requests.FindOpen(operation.Command.Id) is null, "an operation is there twice");

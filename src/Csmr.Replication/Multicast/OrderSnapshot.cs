@@ -6,7 +6,7 @@ namespace Csmr.Replication.Multicast;
 /// Writes and reads the operations of the order. Runs and holds are not written: they follow from the programs and the known results.
 /// At the first level, footprints follow from the programs too.
 /// </summary>
-internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecutor steps)
+internal sealed class OrderSnapshot(GroupId self, StepExecutor steps)
 {
     private readonly Queue<Footprint> _footprints = [];
 
@@ -64,7 +64,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
     private OrderedCommand ReadCommand(in Command command, ref WireReader reader) => new()
     {
         Command = command,
-        Footprint = _footprints.TryDequeue(out var kept) ? kept : executor.GetFootprint(command.Invocation),
+        Footprint = _footprints.TryDequeue(out var kept) ? kept : steps.GetFootprint(command.Invocation),
         Timestamp = Timestamp.Read(ref reader),
         IsFinal = reader.Bool(),
     };
@@ -82,7 +82,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
             SinceMs = sinceMs,
             Self = call.IndexOf(self),
             Run = run,
-            Footprint = _footprints.TryDequeue(out var kept) ? kept : executor.GetFootprint(run, call.IndexOf(self)),
+            Footprint = _footprints.TryDequeue(out var kept) ? kept : steps.GetFootprint(run, call.IndexOf(self)),
             Timestamp = Timestamp.Read(ref reader),
             IsFinal = reader.Bool(),
         };

@@ -8,24 +8,22 @@ namespace Csmr.Replication.Multicast;
 /// no result and no vote follows. OP9: both groups decide from the same two proposals whether they do that, and run the same code on the
 /// same input. Otherwise the home's group runs the method, and sends the changes.
 /// </summary>
-internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentEntry entry)
+internal sealed class SharedRuns(MachineFactory factory, MethodExecutor methods, StepExecutor steps, CurrentEntry entry)
 {
     // Larger entities of the home's group stay there. A user marks an entity as the home to keep it from travelling.
     private const int HomeBytesMax = 16 << 10;
 
-    private readonly MethodExecutor _methods = new(executor);
-
     /// <summary>Makes the offer of a group that has executed its tentative steps; null if it has none.</summary>
     public RunOffer? MakeOffer(Composite composite)
     {
-        if (executor.Factory.Level < Levels.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
-            || composite.Run.Method is not { } method || !_methods.CanRun(method.Operation)
+        if (factory.Level < Levels.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
+            || composite.Run.Method is not { } method || !methods.CanRun(method.Operation)
             || CountTaken(composite, method) is not { } bytes)
         {
             return null;
         }
 
-        var offer = new RunOffer(executor.Factory.Build ?? "", executor.Factory.Level, Value.Null);
+        var offer = new RunOffer(factory.Build ?? "", factory.Level, Value.Null);
         if (composite.Run.GetGroup(method.Step) != composite.Self)
         {
             return offer;
@@ -98,6 +96,6 @@ internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentE
             Trace = ofHome.Command.Trace,
         };
         var isHome = home == composite.Self;
-        return _methods.Run(step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
+        return methods.Run(step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
     }
 }

@@ -46,6 +46,8 @@ internal sealed class StepExecutor(
 
     public Footprint GetFootprint(ICompositeRun run, int group) => executor.GetFootprint(run, group);
 
+    public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => executor.GetFootprint(invocation);
+
     public Outcome Execute(Composite composite, in CompositeStep step)
     {
         // M2: a step only touches state that the operation holds.

@@ -8,17 +8,15 @@ namespace Csmr.Replication.Multicast;
 /// the results with the proposal. If all groups propose the same clock, that clock is final, so the steps were executed in their place
 /// in the order. Else each group rolls its steps back and executes them in their turn.
 /// </summary>
-internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, OwnSteps runner, CurrentEntry entry)
+internal sealed class TentativeSteps(StepExecutor steps, UndecidedSteps undecided, OwnSteps runner, SharedRuns shared, CurrentEntry entry)
 {
-    private readonly SharedRuns _shared = new(executor, steps, entry);
-
     /// <summary>Executes the steps of this group whose arguments are known, as far as they can be rolled back.</summary>
     /// <returns>The group's offer to run the operation's method; null for none.</returns>
     public RunOffer? Execute(Composite composite)
     {
         while (composite.Run.TryNext(composite.Self, out var step))
         {
-            var known = step.Decided ?? (executor.CanBeTentative(step.Invocation) ? undecided.TryExecute(composite, step) : null);
+            var known = step.Decided ?? (undecided.CanBeTentative(step) ? undecided.TryExecute(composite, step) : null);
             if (known is not { } result)
             {
                 return null;
@@ -32,7 +30,7 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
             composite.Votes[composite.Self] = composite.FindOwnVote();
         }
 
-        return _shared.MakeOffer(composite);
+        return shared.MakeOffer(composite);
     }
 
     /// <summary>The proposal of this group, with the results that other groups need.</summary>
@@ -94,7 +92,7 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
 
             if (IsInPlace(own, final))
             {
-                _shared.TryRun(composite, own, proposal);
+                shared.TryRun(composite, own, proposal);
             }
         }
     }

@@ -11,6 +11,9 @@ internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, Curr
     /// <summary>The memory of all saved states.</summary>
     public long Bytes { get; private set; }
 
+    /// <inheritdoc cref="Executor.CanBeTentative"/>
+    public bool CanBeTentative(in CompositeStep step) => executor.CanBeTentative(step.Invocation);
+
     /// <summary>Executes a step; null if it would change too much to be saved, and was not executed.</summary>
     public StepResult? TryExecute(Composite composite, in CompositeStep step)
     {
