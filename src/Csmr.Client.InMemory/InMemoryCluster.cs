@@ -30,7 +30,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
     {
         _time = time ?? TimeProvider.System;
         _gateway = new MemoryGateway(plan, _time);
-        _operations = new ClusterOperations(() => Task.FromResult(OperationsJson.Describe(plan, Levels.Newest)), TimeoutDefault, _time);
+        _operations = new ClusterOperations(() => Task.FromResult(OperationsJson.Describe(plan)), TimeoutDefault, _time);
     }
 
     /// <summary>

@@ -6,9 +6,9 @@ namespace Csmr.Administration.Status;
 /// <summary>Writes the answer to <c>GET /v1/operations</c>: the operations for clients, including removed ones.</summary>
 public static class OperationsJson
 {
-    /// <summary>Describes them at a level that all servers of the cluster know.</summary>
-    public static byte[] Describe(Plan plan, int level = Levels.First) => StatusJson.Write(
-        new OperationsAnswer(plan.Name, plan.Version, level >= Levels.NumberedKeys ? true : null, [.. plan.Operations.Select(Describe)]));
+    /// <summary>Describes them. Clients of release 1.3.0 number their keys only if the answer allows it.</summary>
+    public static byte[] Describe(Plan plan) => StatusJson.Write(
+        new OperationsAnswer(plan.Name, plan.Version, NumberedKeys: true, [.. plan.Operations.Select(Describe)]));
 
     private static OperationAnswer Describe(OperationPlan operation) => new(
         operation.Name,

@@ -62,7 +62,7 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
         var (leaders, patience) = (group.Leaders, Deadline.After(Patience, clock));
         for (var isFresh = false; ; isFresh = await leaders.CheckAsync())
         {
-            // The leader of an older release says nothing of builds, and runs no entities.
+            // A leader whose host keeps no builds says nothing of them.
             var code = leaders.Code?.Status;
             var isAwaited = _switches.IsAwaited(group.Group.Id, code is { IsSwitching: true } ? (code.Named, code.Running) : null);
             if (code is null ? leaders.Known is not null && !group.Group.Definition.IsEntity : !isAwaited && fits(code))

@@ -21,7 +21,6 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly Plan _plan;
     private readonly GatewayOptions _options;
     private readonly TimeProvider _clock;
-    private readonly ISiloLevel _level;
     private readonly CallBinder _binder;
     private readonly StepRunner _steps;
     private readonly WaitingCalls _waiting;
@@ -50,7 +49,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         ClientWaits? clients = null,
         RestoreGate? gate = null)
     {
-        (_plan, _options, _clock, _level, _gate) = (plan, options.Value, clock, level, gate);
+        (_plan, _options, _clock, _gate) = (plan, options.Value, clock, gate);
         _binder = new CallBinder(plan, locations, _options.Limits, clock) { Level = level };
         _isNew = group => groups[group].Leaders.IsNew;
         _steps = new StepRunner(groups);
@@ -138,10 +137,10 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     public byte[] Describe()
     {
-        var (plan, level) = (_offered.Now.Plan, _level.Current.Level);
-        if (_description is not { } known || !ReferenceEquals(known.Plan, plan) || known.Level != level)
+        var plan = _offered.Now.Plan;
+        if (_description is not { } known || !ReferenceEquals(known.Plan, plan))
         {
-            _description = known = new Description(plan, level, OperationsJson.Describe(plan, level));
+            _description = known = new Description(plan, OperationsJson.Describe(plan));
         }
 
         return known.Json;
@@ -238,5 +237,5 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         return reply.ToInvocationReply();
     }
 
-    private sealed record Description(Plan Plan, int Level, byte[] Json);
+    private sealed record Description(Plan Plan, byte[] Json);
 }

@@ -14,8 +14,7 @@ internal sealed class IndexCheck(GroupClient groups, TimeProvider clock)
 
     private readonly bool _hasIndexes = groups.All.Any(static group => group.Group.Definition.Operations.Any(UsesIndex));
 
-    public bool IsNeeded(OperationPlan operation) =>
-        _hasIndexes && operation.Level >= Levels.IndexesEntities && operation.Steps.Any(static step => UsesIndex(step.Operation));
+    public bool IsNeeded(OperationPlan operation) => _hasIndexes && operation.Steps.Any(static step => UsesIndex(step.Operation));
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async Task<CallReply?> RefuseAsync(Call call)

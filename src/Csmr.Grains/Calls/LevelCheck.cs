@@ -13,9 +13,9 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Whether an operation needs more than the first level.</summary>
+    /// <summary>Whether an operation may need more than the floor, or a newer version of its machine.</summary>
     public static bool IsNeeded(OperationPlan operation) =>
-        operation.VersionMax > MachineDefinition.FirstVersion || operation.RollsStepsBack || operation.Level > Levels.First;
+        operation.VersionMax > MachineDefinition.FirstVersion || operation.RollsStepsBack || operation.Level > Levels.Floor;
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     /// <param name="call">The call.</param>
@@ -26,7 +26,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
         foreach (var (id, version) in call.Run.Versions)
         {
             if (groups.Find(id) is { } group
-                && await ReachesAsync(group.Leaders, Levels.First, version, call.Deadline, call.Abandoned) is not true and var reaches)
+                && await ReachesAsync(group.Leaders, needed: 0, version, call.Deadline, call.Abandoned) is not true and var reaches)
             {
                 var machine = group.Group.Machine.Definition;
                 var need = machine.IsPartOfPlatform ? $"level {version}" : $"version {version} of state machine '{machine.Name}'";
@@ -35,7 +35,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
         }
 
         var needed = call.Run.Level;
-        return needed > Levels.First
+        return needed > Levels.Floor
             ? await RefuseBelowAsync(needed, name, call.Run.Call.Destinations, call.Deadline, call.Abandoned)
             : null;
     }
@@ -74,7 +74,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
 
             var isOver = deadline.IsOver || groups.Stopping.IsCancellationRequested || cancellationToken.IsCancellationRequested;
             servedSince = isServed ? servedSince ?? clock.GetTimestamp() : null;
-            var isRaising = level.Current.Level > Levels.First;
+            var isRaising = level.Current.Level >= Levels.Floor;
             if (servedSince is { } since && (isOver || !isRaising || clock.GetElapsedTime(since) > Patience))
             {
                 return false;

@@ -127,7 +127,7 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
             return [.. request.Groups.Select(_ => result)];
         }
 
-        if (request.Level < Levels.GivesCallsUp && request.Groups.Min(groups.FindLevel) >= Levels.GivesCallsUp)
+        if (request.Level < Levels.Floor && request.Groups.Min(groups.FindLevel) >= Levels.Floor)
         {
             // The leaders that were just found have told their levels.
             return await TryOnceAsync(call, build);

@@ -66,7 +66,7 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Wake"), OneWay]
     Task WakeAsync() => Task.CompletedTask;
 
-    /// <summary>Takes all long calls of another replica. Called only if the status has <see cref="ReplicaStatus.LongCalls"/>.</summary>
+    /// <summary>Takes all long calls of another replica.</summary>
     /// <param name="node">The node of that replica.</param>
     [Alias("NoteLongCalls"), ResponseTimeout("00:00:03")]
     Task NoteLongCallsAsync(string node, [Immutable] LongCall[] calls) => Task.CompletedTask;

@@ -89,16 +89,13 @@ internal static class PlanReader
             return group;
         }
 
-        var needs = group.Machine is EntityType { NeedOfLevel10: { } need } && build.Needs.Level < Levels.KeepsValuesWhole
-            ? new NeededLevel(Levels.KeepsValuesWhole, need)
-            : build.Needs;
         return group with
         {
             Build = build.Id,
             EarlierBuild = build.EarlierId,
             BuildRefusal = FindRefusal(group, build, data),
-            BuildLevel = needs.Level,
-            BuildLevelCause = needs.Member,
+            BuildLevel = build.Needs.Level,
+            BuildLevelCause = build.Needs.Member,
         };
     }
 

@@ -128,14 +128,8 @@ internal sealed class BuildStore
         }
 
         // G9: two builds have one earlier id if they differ in a library that it does not cover. It stays with the first of them.
-        var stays = executes && level >= Levels.NamesBuilds && !IsReplaced(before, build.EarlierId);
+        var stays = executes && KeptBuilds.MaySwitch(level) && !IsReplaced(before, build.EarlierId);
         var earlier = stays && before.Code.GetValueOrDefault(build.EarlierId) is { } first && first.IsOtherThan(build) ? first : code;
-        if (earlier.IsOtherThan(build) && level < Levels.OwnLibraries)
-        {
-            _warn($"Group {group.Id} goes on with the libraries of build {earlier.PrintedId} until level {Levels.OwnLibraries}. "
-                + "Run 'csmr upgrade finish' before you add a replica, because a new one would lack them");
-        }
-
         Set(group.Id, kept, new(before.Code) { [build.EarlierId] = earlier, [build.Id] = code });
         return !kept.Ids.SequenceEqual(former.Ids) || kept.First != former.First
             || JsonSerializer.Serialize(code) != JsonSerializer.Serialize(before.Code.GetValueOrDefault(build.Id));

@@ -14,16 +14,19 @@ public sealed record KeptBuilds(string[] Ids, string? First, bool IsReleased)
     public static bool MayRelease(string running, string? snapshotBuild, Slot snapshot, Slot lastAtStart) =>
         snapshotBuild == running && snapshot >= lastAtStart;
 
-    /// <summary>The server starts. Below <see cref="Levels.NamesBuilds"/> no group can switch, so the new build executes all.</summary>
+    /// <summary>Whether the log of a server that has agreed to this level may have switches of builds.</summary>
+    public static bool MaySwitch(int level) => level >= Levels.NamesBuilds;
+
+    /// <summary>The server starts. If no group can have switched, the new build executes all.</summary>
     public KeptBuilds Start(string running, int level) =>
-        Ids.Length == 0 || level < Levels.NamesBuilds ? new([running], running, IsReleased: false)
+        Ids.Length == 0 || !MaySwitch(level) ? new([running], running, IsReleased: false)
         : Ids[^1] == running ? this
         : new([.. Ids.Except([running]), running], First, IsReleased: false);
 
     /// <summary>The server starts with a build that has another id below <see cref="Levels.OwnLibraries"/>. The log may get both.</summary>
     public KeptBuilds Start(string running, string earlier, int level) =>
         level >= Levels.OwnLibraries && !Ids.Contains(earlier) ? Start(running, level)
-        : level >= Levels.NamesBuilds && Ids.TakeLast(2).SequenceEqual([earlier, running]) ? this
+        : MaySwitch(level) && Ids.TakeLast(2).SequenceEqual([earlier, running]) ? this
         : Start(earlier, level).Start(running, Levels.NamesBuilds);
 
     /// <summary>The build before the last one stays: a leader that has heard this server run it may still propose it.</summary>

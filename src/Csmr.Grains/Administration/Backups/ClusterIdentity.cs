@@ -62,9 +62,6 @@ internal sealed class ClusterIdentity(Plan plan, GroupClient groups, CheckpointS
         return result.Outcome switch
         {
             { IsDone: true } answer => (answer.Fields[0].IsNull ? null : answer.Fields[0].AsString(), answer.Fields[1].AsBool()),
-
-            // The leader is of an earlier release, so the cluster is not new.
-            { Code: "bad-invocation" } => (null, true),
             var other =>
                 throw new NotDoneException($"group {group.Id} does not say whether it has data. {other?.Message ?? result.Trouble}"),
         };

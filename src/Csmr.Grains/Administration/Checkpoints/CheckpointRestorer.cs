@@ -164,10 +164,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
         public long Parts { get; private set; }
 
-        // The first version is left out, because a group below level 7 knows no other form.
-        public Task StageAsync() => version == MachineDefinition.FirstVersion
-            ? ExecuteAsync(TransferOperations.Stage, Value.Of(id))
-            : ExecuteAtLevelAsync(TransferOperations.Stage, Value.Of(version));
+        public Task StageAsync() => ExecuteAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version));
 
         public async Task RefuseAsync(byte[] requests)
         {

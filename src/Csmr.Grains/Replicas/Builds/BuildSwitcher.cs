@@ -45,18 +45,19 @@ internal sealed class BuildSwitcher(
 
     private bool IsWanted => node.Status.IsServing && execution.Build.Code is not null && Named != Running;
 
-    private bool HasLevel => node.InForce.Level >= Levels.NamesBuilds;
+    // V12: the group takes no command before that.
+    private bool HasFloor => node.InForce.Level >= Levels.Floor;
 
     // G12: until the upgrade is finished, the release of the group's level must be able to execute its log.
-    private bool AwaitsFinish => HasLevel && node.InForce.Level < group.BuildLevel;
+    private bool AwaitsFinish => HasFloor && node.InForce.Level < group.BuildLevel;
 
     private string? Obstacle
     {
         get
         {
-            if (!HasLevel)
+            if (!HasFloor)
             {
-                return "the upgrade of the cluster is not finished";
+                return $"the group has not reached level {Levels.Floor} yet";
             }
 
             return AwaitsFinish
@@ -90,7 +91,7 @@ internal sealed class BuildSwitcher(
             _obstacle = _wasRefused ? _obstacle : null;
             _delay = null;
         }
-        else if (HasLevel && _trying.IsCompleted && HasWork && _nextTry.IsOver)
+        else if (HasFloor && _trying.IsCompleted && HasWork && _nextTry.IsOver)
         {
             _trying = runner.RunAsync(DutyRunner.Build, () => TryAsync(execution.Build.Code!.Id, Running));
         }
@@ -149,8 +150,7 @@ internal sealed class BuildSwitcher(
     // G7. The way back stays open, although a type that has become wider becomes narrower on it.
     private async Task<BuildMisfit?> CompareAsync(string from)
     {
-        if (group.Machine is not IComparedBuild next || execution.Build is not ({ } code, true) || code.Id != from
-            || node.InForce.Level < Levels.ComparesStoredTypes || builds.IsWayBack)
+        if (group.Machine is not IComparedBuild next || execution.Build is not ({ } code, true) || code.Id != from || builds.IsWayBack)
         {
             return null;
         }

@@ -80,13 +80,7 @@ internal sealed class LongCallNotices(GroupId group, string self, IGrainFactory 
         {
             var replica = grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group));
             var status = await replica.StatusAsync(withDigest: false);
-
-            // An older program does not know the notice.
-            if (status.LongCalls is not null)
-            {
-                await replica.NoteLongCallsAsync(self, _own);
-            }
-
+            await replica.NoteLongCallsAsync(self, _own);
             peer.Status = status;
             peer.StatusEnd = Deadline.After(Lifetime, clock);
         }

@@ -80,7 +80,7 @@ internal sealed partial class DiskLoop(LocalReplicas local, LocalStorage storage
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Reason} A group refuses new data if no majority has room, unless an upgrade is not finished")]
+        Message = "{Reason} A group refuses new data if no majority has room")]
     private partial void LogFull(string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The disk of {Silo} has room again")]

@@ -30,7 +30,7 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
     {
         get
         {
-            var own = FindOwn();
+            var own = findOwn();
             if (own.HasRoom && _ofPeers.Count == 0)
             {
                 return null;
@@ -74,7 +74,7 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
             }
         }
 
-        var own = FindOwn();
+        var own = findOwn();
         if (!own.IsAsGraveAs(_reported) || (!own.HasRoom && _nextReport.IsOver))
         {
             _reported = own;
@@ -82,9 +82,6 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
             peers.Broadcast(peer => _ = peer.NoteShortageAsync(silo, own.Memory, own.Disk));
         }
     }
-
-    // Until the upgrade is finished, a group takes all writes that the old release takes.
-    private RoomReport FindOwn() => node.InForce.Level >= Levels.RefusesWhenFull ? findOwn() : default;
 
     private RoomReport? FindReport(Member member, RoomReport own)
     {
