@@ -36,8 +36,8 @@ internal static class RestReply
         return new Attempt(null, Judge(response));
     }
 
-    /// <summary>Reads whether a waiting call got no other answer in time; null if the answer does not say.</summary>
-    public static bool? ReadUnwanted(HttpResponseMessage response) => GetHeader(response, "Csmr-Unwanted") is { } text ? text == "true" : null;
+    /// <summary>Reads whether a waiting call got no other answer in time.</summary>
+    public static bool ReadUnwanted(HttpResponseMessage response) => GetHeader(response, "Csmr-Unwanted") == "true";
 
     /// <summary>Reads the description of the operations.</summary>
     /// <exception cref="CsmrException">The answer is a failure.</exception>
@@ -126,8 +126,7 @@ internal static class RestReply
             Steps = ReadSteps(problem),
         };
 
-        // Gateways before level 8 do not say it. If the only step of a call has expired, this attempt has executed nothing.
-        var isUnexecuted = problem.TryGetProperty("nothingExecuted", out var said) ? said.GetBoolean() : failure.Steps.Count == 1;
+        var isUnexecuted = problem.TryGetProperty("nothingExecuted", out var said) && said.GetBoolean();
         var groupTimeMs = problem.TryGetProperty("groupTimeMs", out var time) ? time.GetInt64() : 0;
         return new Attempt(null, failure) { GroupTimeMs = groupTimeMs, MayStampAgain = groupTimeMs > 0 && isUnexecuted };
     }

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using System.Text;
-
 namespace Csmr.Client.Rest;
 
 /// <summary>Sends the attempts of calls as HTTP requests. Thread-safe.</summary>
@@ -75,12 +72,12 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
         {
             for (var left = _gateways.Count - 1; ; left--)
             {
-                var (body, begun) = (NextBody(), Stopwatch.GetTimestamp());
+                var body = NextBody();
                 try
                 {
                     using var response = await _gateways.SendAsync(_gateway, address => RestRequest.Create(_call, address, body, _given), _abort.Token).ConfigureAwait(false);
                     var attempt = await RestReply.ReadAsync(response, _call.Options.IsExplained).ConfigureAwait(false);
-                    return attempt with { WasRepeated = body.Count > 1, IsUnwanted = RestReply.ReadUnwanted(response) ?? LooksUnwanted(attempt, begun) };
+                    return attempt with { WasRepeated = body.Count > 1, IsUnwanted = RestReply.ReadUnwanted(response) };
                 }
                 catch (Exception cause)
                 {
@@ -112,11 +109,5 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
                 return _body;
             }
         }
-
-        // An older gateway does not say it. It returns the unwanted answer half a second before the end of its time. An earlier answer is another one, even if it looks like nothing.
-        private bool LooksUnwanted(in Attempt attempt, long begun) => _call.Options.WaitWhile is { } tag && Stopwatch.GetElapsedTime(begun) > _given - (1.1 * RetryOptions.Transit)
-            && (attempt.Result is { } result
-                ? AnswerTag.Matches(tag, Encoding.UTF8.GetBytes(result.Json.GetRawText()))
-                : tag == AnswerTag.None && attempt.Failure is { Code: CsmrTransaction.NotMet, Certainty: Certainty.NotDone });
     }
 }

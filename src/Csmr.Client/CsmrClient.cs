@@ -155,7 +155,7 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IClusterCa
             throw new CsmrUnavailableException(_transport.First is { IsThere: false } ? cause.Message : $"No gateway of the cluster answers. {cause.Message}", cause);
         }
 
-        // Older gateways do not know the question, but they answer.
+        // A refusal also shows that a gateway is there.
         return attempt.Result?.ResultAs<string[]>() ?? [];
     }
 

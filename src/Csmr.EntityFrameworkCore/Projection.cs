@@ -158,7 +158,7 @@ internal sealed partial class Projection(
             }
             catch (Exception cause) when (cause is CsmrException or OperationCanceledException or InvalidOperationException)
             {
-                // The gateway's lag grows without reports. A gateway of an older release takes none.
+                // The gateway's lag grows without reports.
                 LogUnreported(cause, options.Name);
             }
 

@@ -60,14 +60,6 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
         {
             var answer = await TryAsync(request, key, waitWhile, GetRest(watch), cancellation);
             _wasReached |= answer.ExitCode == ExitCode.Good || answer.Status is not null;
-            if (answer is { Code: "wait-while", Status: HttpStatusCode.BadRequest }
-                && settings.Key is null && key is not null && unsettled is null)
-            {
-                // An older gateway takes no key with a write that waits.
-                key = null;
-                continue;
-            }
-
             var isUnknown = answer.ExitCode == ExitCode.Unknown;
             var isUnsettled = answer.ExitCode == ExitCode.Good ? isUnwanted(answer.Json)
                 : answer.IsNotMet ? waitWhile is not null

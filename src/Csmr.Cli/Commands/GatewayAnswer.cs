@@ -61,7 +61,7 @@ internal sealed record GatewayAnswer(int ExitCode)
             Status = answer.StatusCode,
             Code = Gateway.Text(problem, "code"),
 
-            // A step can give this refusal another code. An older gateway does not send the header.
+            // A step can give this refusal another code. Only a call that waits gets the header.
             IsNotMet = Gateway.Text(problem, "code") == Client.CsmrTransaction.NotMet
                 || (answer.Headers.TryGetValues("Csmr-Unwanted", out var unwanted) && unwanted.Contains("true")),
             IsTemporary = status >= 500 || answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,

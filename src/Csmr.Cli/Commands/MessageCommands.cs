@@ -189,7 +189,7 @@ internal static class MessageCommands
 
         public bool Has(ListedMessage one) => one.Service == Service && one.Dead != IsWaiting && (Receiver ?? one.ToKey) == one.ToKey;
 
-        // A gateway of an earlier release refuses the members for waiting messages.
+        // Only the route that drops messages has the members for waiting ones.
         public object ToBody(string key) => IsWaiting
             ? new { service = Service, key, number = Number, waiting = true, to = Receiver }
             : new { service = Service, key, number = Number };

@@ -26,9 +26,7 @@ internal static class VerifyCommand
             var only = result.GetValue(group);
             var right = result.GetValue(trust);
             var repairs = isYes || isNo ? isYes : (bool?)null;
-
-            // A gateway of an earlier release refuses the member 'trust'.
-            object body = right is null ? new { repair = repairs } : new { repair = repairs, trust = right };
+            var body = new { repair = repairs, trust = right };
             return isYes && isNo ? Task.FromResult(screen.Refuse("--repair and --no-repair exclude each other"))
                 : right is not null && only is null ? Task.FromResult(screen.Refuse("--trust needs a group: csmr verify GROUP --trust r1"))
                 : RunAsync(screen, result.GetRequiredValue(url), only, body, cancellation);

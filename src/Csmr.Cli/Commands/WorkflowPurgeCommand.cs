@@ -71,12 +71,8 @@ internal sealed class WorkflowPurgeCommand(Screen screen)
         var loss = $"This deletes {what}{(recursive ? ", with all descendants," : "")} at {url}.";
         return _confirmation.RunAsync(result, loss, id is null ? () => PurgeManyAsync(result, cancellation) : PurgeOneAsync, cancellation);
 
-        // An older gateway does not know the member "recursive".
-        Task<int> PurgeOneAsync()
-        {
-            object body = recursive ? new { key = id, recursive } : new { key = id };
-            return WorkflowCommands.SendAsync(screen, new(url, "purge", id, "is purged", "does not exist"), body, cancellation);
-        }
+        Task<int> PurgeOneAsync() => WorkflowCommands.SendAsync(
+            screen, new(url, "purge", id, "is purged", "does not exist"), new { key = id, recursive }, cancellation);
     }
 
     private async Task<int> PurgeManyAsync(ParseResult result, CancellationToken cancellation)

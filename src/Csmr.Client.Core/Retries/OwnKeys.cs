@@ -6,7 +6,7 @@ namespace Csmr.Client;
 /// The idempotency keys that a client gives to calls without an identity. One call at a time has a key. The next call uses the key with the next number, so a
 /// group keeps one answer for each key, however many calls there are. Thread-safe.
 /// </summary>
-/// <param name="cluster">Knows whether all gateways take numbered keys. Otherwise each call gets a new key.</param>
+/// <param name="cluster">Until it has the description, each call gets a new key.</param>
 internal sealed class OwnKeys(KnownCluster cluster)
 {
     private readonly ConcurrentStack<(string Key, long Sequence)> _free = new();
@@ -15,7 +15,7 @@ internal sealed class OwnKeys(KnownCluster cluster)
     /// <summary>Gives a call an identity that no other call has.</summary>
     public ClientCall Name(ClientCall call)
     {
-        if (!cluster.TakesNumberedKeys)
+        if (!cluster.IsDescribed)
         {
             return call with { Key = NewKey(), Sequence = 0 };
         }

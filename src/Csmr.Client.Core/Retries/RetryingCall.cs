@@ -165,7 +165,7 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     /// <summary>Prepares another attempt after a failure, if one is allowed.</summary>
     private bool TryRepeat(ISentCall sent, in Attempt failed, bool isSlow)
     {
-        if (!failed.Failure!.IsTransient && !TryCorrect(failed))
+        if (!failed.Failure!.IsTransient && !(_call.ExpiresAtMs > 0 && TryCorrectExpiry(failed)))
         {
             return false;
         }
@@ -193,37 +193,7 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
         return isPatient || (attempt.IsSent ? failure.Status != CallStatus.Overloaded : caller.Transport.ConnectsInBackground);
     }
 
-    /// <summary>Changes a call that the gateway has turned away for a reason that its caller cannot know. No attempt may have been executed.</summary>
-    private bool TryCorrect(in Attempt attempt)
-    {
-        if (_call.ExpiresAtMs > 0 && TryCorrectExpiry(attempt))
-        {
-            return true;
-        }
-
-        if (_isNamedByCaller || _call.Key is null || attempt.Failure is not { Status: CallStatus.InvalidArgument } refusal)
-        {
-            return false;
-        }
-
-        // Gateways before level 8 take no numbered keys, and no key with a write that waits.
-        // If an attempt may have been executed, the identity stays, and the call goes to another gateway.
-        if (_call.Sequence > 0 && refusal.Argument is "idempotency-key" or "Csmr-Session")
-        {
-            caller.Cluster.Forget();
-            _call = _attempts.MayBeDone ? _call : caller.Keys.Name(_call);
-            return true;
-        }
-
-        if (refusal.Code == "wait-while" && _call.Options.AgeMax is null)
-        {
-            _call = _attempts.MayBeDone ? _call : _call with { Key = null, Sequence = 0 };
-            return true;
-        }
-
-        return false;
-    }
-
+    /// <summary>Changes an expiry that the gateway has refused. No attempt may have been executed.</summary>
     private bool TryCorrectExpiry(in Attempt attempt)
     {
         if (attempt.GroupTimeMs > 0)

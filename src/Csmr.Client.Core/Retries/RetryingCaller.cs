@@ -17,7 +17,7 @@ internal sealed class RetryingCaller
     public RetryingCaller(ICallTransport transport, TimeSpan timeout, RetryOptions retries, TimeProvider time)
     {
         (Transport, _timeout, _retries, Time) = (transport, timeout, retries, time);
-        Cluster = new KnownCluster(transport, time);
+        Cluster = new KnownCluster(transport);
         Keys = new OwnKeys(Cluster);
         Operations = new ClusterOperations(transport.DescribeAsync, timeout, time);
     }

@@ -147,7 +147,7 @@ internal static class ConsoleAnswers
             .DistinctBy(static group => group.Dead.Group, StringComparer.Ordinal),
     ];
 
-    // A leader of an older release reports nothing. Then the newest measurement of a gateway counts.
+    // If a group has no report of its leader, the newest measurement of a gateway counts.
     private static Dictionary<string, long> CountDead(IReadOnlyList<SiloReport> reports) => FindNewest(reports)
         .Select(static group => group.Dead)
         .Concat(reports.SelectMany(static one => one.Dead).OrderByDescending(static dead => dead.AtMs))

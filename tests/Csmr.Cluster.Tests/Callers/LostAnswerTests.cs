@@ -117,9 +117,9 @@ public sealed class LostAnswerTests(ServedCluster shared)
     {
         await shared.Cluster.UntilUpgradeAsync(static status => status.IsFinished);
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = shared.Address.ToString(), Timeout = TimeSpan.FromMinutes(1) });
-        await Until.TrueAsync(async () => (await client.DescribeAsync(Stop)).TryGetProperty("numberedKeys", out _), "the gateway knows the level");
+        Assert.True((await client.DescribeAsync(Stop)).GetProperty("numberedKeys").GetBoolean());
         client.Caller.Cluster.Learn();
-        await Until.TrueAsync(() => client.Caller.Cluster.TakesNumberedKeys, "the client knows it");
+        await Until.TrueAsync(() => client.Caller.Cluster.IsDescribed, "the client knows the cluster");
         var (first, second) = (await client.InvokeAsync("acquire", new { key = "numbered" }, null, Stop), await client.InvokeAsync("acquire", new { key = "numbered" }, null, Stop));
         Assert.Equal((true, false), (first.Result.GetBoolean(), second.Result.GetBoolean()));
         Assert.Equal($"{first.RequestId[..^1]}2", second.RequestId);

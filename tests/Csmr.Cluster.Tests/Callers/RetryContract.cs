@@ -8,7 +8,7 @@ namespace Csmr.Cluster.Tests.Callers;
 /// <summary>How every client retries: the same failures, over each transport. The two gateways stand for one cluster.</summary>
 public abstract class RetryContract
 {
-    private const string Description = """{"numberedKeys":true,"operations":[{"name":"get","access":"read","steps":[{}]}]}""";
+    private const string Description = """{"operations":[{"name":"get","access":"read","steps":[{}]}]}""";
 
     private static readonly CallOptions Waiting = new() { WaitWhile = AnswerTag.None, Timeout = TimeSpan.FromMinutes(1) };
 
@@ -132,27 +132,6 @@ public abstract class RetryContract
         Assert.All(Requests.Except(puts), static request => Assert.Null(request.IdempotencyKey));
     }
 
-    [Fact]
-    public async Task Writes_ToAnOlderCluster_HaveKeysOfTheirOwn()
-    {
-        await LearnAsync();
-        First.Description = Second.Description = """{"operations":[]}""";
-        First.Otherwise = Second.Otherwise = request => Task.FromResult(
-            request.Sequence > 0 ? FakeProxy.Failed(CallStatus.InvalidArgument, Certainty.NotDone) with { Argument = "idempotency-key" } : Second.Execute(request));
-        await Client.InvokeAsync("put");
-        await Client.InvokeAsync("put");
-        Assert.Equal(2, Second.Executions);
-    }
-
-    [Fact]
-    public async Task WaitingWrite_AtAnOlderGateway_GoesWithoutAKey()
-    {
-        First.Otherwise = Second.Otherwise = request => Task.FromResult(
-            request.IdempotencyKey is null ? Second.Execute(request) : FakeProxy.Failed(CallStatus.InvalidArgument, Certainty.NotDone) with { Code = "wait-while" });
-        await Client.InvokeAsync("put", null, Waiting);
-        Assert.Equal(1, Second.Executions);
-    }
-
     /// <summary>Without an expiry, a full group keeps the answer for 90 s only.</summary>
     [Theory]
     [InlineData(60, false)]
@@ -221,7 +200,7 @@ public abstract class RetryContract
     private Task LearnAsync()
     {
         Patient.Caller.Cluster.Learn();
-        return Until.TrueAsync(() => Patient.Caller.Cluster.TakesNumberedKeys, "the client knows the cluster");
+        return Until.TrueAsync(() => Patient.Caller.Cluster.IsDescribed, "the client knows the cluster");
     }
 }
 

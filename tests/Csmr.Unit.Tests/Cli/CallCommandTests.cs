@@ -154,20 +154,6 @@ public sealed partial class CallCommandTests
         Assert.NotEqual(keys[0], keys[1]);
     }
 
-    [Fact]
-    public async Task WaitingTake_AtAnOlderGateway_GoesWithoutAKey()
-    {
-        var (code, _, _, requests) = await GatewayDouble.RunAsync(
-            "",
-            [Operations, ("400 Bad Request", """{"title":"Invalid argument","code":"wait-while","outcome":"not-done"}"""), ("200 OK", """{"result":3}""")],
-            "call",
-            "take",
-            "queue=mail",
-            "--wait");
-
-        Assert.Equal((ExitCode.Good, false), (code, Key().IsMatch(requests[^1])));
-    }
-
     /// <summary>A leader fails over while the command runs.</summary>
     [Fact]
     public async Task Put_ClusterIsAwayForAMoment_IsRepeatedWithItsKey()

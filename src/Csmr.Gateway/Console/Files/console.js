@@ -53,8 +53,7 @@ class Frame extends Part {
 
   async #enter() {
     try {
-      // During an upgrade, a gateway of an older release may answer. It does not send these members.
-      this.me = { cluster: 'CSMR', stores: [], reads: [], ...await read('/v1/me') };
+      this.me = await read('/v1/me');
       setCluster(this.me.cluster);
       [this.fault, this.asks] = [undefined, undefined];
     } catch (cause) {

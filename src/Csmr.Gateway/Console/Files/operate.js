@@ -45,9 +45,7 @@ class Operate extends Part {
       this.composition ?? read('/v1/composition'),
       read('/v1/upgrade'),
       read('/v1/cluster/balance').catch(cause => cause.message),
-
-      // During an upgrade, a gateway of an older release may answer. It does not have this route.
-      read('/v1/moves').catch(cause => [404, 405].includes(cause.status) ? this.moves ?? { sets: [], moved: [] } : Promise.reject(cause)),
+      read('/v1/moves'),
       this.mayKeep ? read('/v1/jobs') : { jobs: [] },
       this.mayKeep ? read('/v1/checkpoints').catch(cause => ({ checkpoints: cause.message })) : {},
     ]);
