@@ -62,6 +62,9 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.LastReset"/>
     public long LastReset { get; private set; }
 
+    /// <inheritdoc cref="ExecutionResult.RaisedAt"/>
+    public Slot RaisedAt { get; private set; }
+
     /// <inheritdoc cref="ExecutionResult.Build"/>
     public (MachineBuild? Code, bool IsNamed) Build { get; private set; }
 
@@ -278,6 +281,7 @@ internal sealed class ExecutionQueue(
             LargestRow = result.LargestRow;
             Oldest = result.Oldest;
             LastReset = result.LastReset;
+            RaisedAt = result.RaisedAt;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             Suspicion = result.Suspicion ?? Suspicion;
             var shortage = FindShortage();

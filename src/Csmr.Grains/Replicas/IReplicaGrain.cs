@@ -160,6 +160,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public long LastReset { get; set; }
 
+    /// <inheritdoc cref="Snapshots.RaiseMark.Slot"/>
+    [field: NonSerialized]
+    public Slot RaisedAt { get; set; }
+
     /// <summary>Null if the replica has no state.</summary>
     [field: NonSerialized]
     public Suspicion? Suspicion { get; set; }

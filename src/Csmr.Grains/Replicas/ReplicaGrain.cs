@@ -2,6 +2,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Preparing;
 using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Replicas.Tables;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -37,6 +38,7 @@ internal sealed class ReplicaGrain(
     private MachineFaults _faults = null!;
     private ReplicaStore _store = null!;
     private ReplicaMemory _memory = null!;
+    private RaiseMark _raise = null!;
     private MachineRoom? _room;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -111,6 +113,7 @@ internal sealed class ReplicaGrain(
             var isAwaited = delivery.Tokens.Count > 0;
             _replies.Clear();
             _machine.Apply(delivery.Slot, delivery.Entry, isAwaited ? _replies : null);
+            _raise.Note(delivery, _machine.Level);
             foreach (var cut in _machine.TakeCuts())
             {
                 storage.Cuts.Add(_group.Id, cut, _store.Views);
@@ -161,6 +164,7 @@ internal sealed class ReplicaGrain(
         result.Oldest = (_machine.FindOldestPendingMs(), _machine.FindOldestWaitMs());
         result.MessagesAtMs = GroupOutboxes.FindDueTime(_machine);
         result.LastReset = _machine.LastReset;
+        result.RaisedAt = _raise.Slot;
         result.Suspicion = _machine.Suspicion;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
@@ -245,8 +249,12 @@ internal sealed class ReplicaGrain(
         Use(NewMachine());
     }
 
-    private void Use(ReplicatedMachine machine) =>
-        (_machine, _expected) = (machine, _group.Threads > 1 ? new ExpectedCalls(machine, new PreparingThreads(_group.Threads)) : null);
+    private void Use(ReplicatedMachine machine)
+    {
+        _machine = machine;
+        _expected = _group.Threads > 1 ? new ExpectedCalls(machine, new PreparingThreads(_group.Threads)) : null;
+        _raise = new RaiseMark(machine.Level);
+    }
 
     private ReplicatedMachine NewMachine()
     {

@@ -13,9 +13,9 @@ using Csmr.Replication.Ports;
 namespace Csmr.Grains.Replicas.Snapshots;
 
 /// <summary>
-/// Takes a snapshot of a replica if its journal has become large, or a peer needs a newer one. The replica grain captures the state in one turn, at a cost that does
-/// not grow with the state. A thread of the store writes it meanwhile. A witness has no state, so it fetches the snapshot of another replica. Used within the
-/// log grain's turns only.
+/// Takes a snapshot of a replica if its journal has become large, its level has risen, or a peer needs a newer one. The replica grain
+/// captures the state in one turn, at a cost that does not grow with the state. A thread of the store writes it meanwhile. A witness has no
+/// state, so it fetches the snapshot of another replica. Used within the log grain's turns only.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="group">Its group.</param>
@@ -154,7 +154,7 @@ internal sealed class SnapshotScheduler(
         // A snapshot frees the room of the log, and shows what deletions have freed.
         var hasGrown = (IsLoadedWhole && size.NeedsSnapshot) || size.Growth >= Disk?.GrowthBytesMax || Estimate?.NeedsSnapshot == true;
         var needsRoom = entries > 0 && (hasGrown || (Room.NeedsSnapshots && _nextWhileFull.IsOver));
-        var isAwaited = IsRequested || Builds is { AwaitsSnapshot: true } || needsRoom || _tables.IsDue;
+        var isAwaited = IsRequested || Builds is { AwaitsSnapshot: true } || needsRoom || _tables.IsDue || newest < execution.RaisedAt;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (_isWanted)
         {
