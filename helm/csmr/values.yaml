@@ -40,7 +40,7 @@ application:
 manifest:
   # -- The composition (`--set-file manifest.text=orders.yaml`). Without `nodes`, the chart fills in the replica pods.
   text: |
-    apiVersion: csmr/v1
+    apiVersion: csmr/v3
     kind: Composition
     metadata: {name: store, version: 1}
     defaults: {f: 1}

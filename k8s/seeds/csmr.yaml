@@ -303,7 +303,7 @@ metadata:
     helm.sh/resource-policy: keep
 immutable: true
 data:
-  manifest.yaml: "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: store, version: 1}\ndefaults: {f: 1}\nservices:\n  store: {machine: kv}\n  locks: {machine: lock}\nexpose: [store, locks]\nnodes: [csmr-replica-0, csmr-replica-1, csmr-replica-2]\n"
+  manifest.yaml: "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: store, version: 1}\ndefaults: {f: 1}\nservices:\n  store: {machine: kv}\n  locks: {machine: lock}\nexpose: [store, locks]\nnodes: [csmr-replica-0, csmr-replica-1, csmr-replica-2]\n"
 ---
 # Source: csmr/templates/backup.yaml
 apiVersion: v1

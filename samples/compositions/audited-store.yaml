@@ -1,6 +1,6 @@
 # A key-value store in two partitions. Each put also writes an entry to an audit log. Locks stand beside the store.
 # Clients see these operations: put, get, delete, acquire, release, retrieve.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: audited-store, version: 1}
 defaults: {f: 1, durability: fsync}

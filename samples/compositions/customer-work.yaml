@@ -1,5 +1,5 @@
 # A work queue. The jobs of one customer run one at a time, in their order. Those of different customers run side by side.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: customer-work, version: 1}
 

@@ -1,5 +1,5 @@
 # Service discovery: instances register their address while they run, and clients learn of each change.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: discovery, version: 1}
 

@@ -1,5 +1,5 @@
 # Feature flags. Programs follow the store and keep the flags in memory. Each put also writes an entry to a log.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: flags, version: 1}
 

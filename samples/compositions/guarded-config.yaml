@@ -1,6 +1,6 @@
 # Only the holder of a lock can change its configuration. The check of the lock and the change are one operation,
 # so a call with the token of an earlier holder changes nothing.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: guarded-config, version: 1}
 

@@ -1,5 +1,5 @@
 # A key-value store spread over three groups by hash, on five nodes. Each group has three of them.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: hashed, version: 2}
 nodes: [n1, n2, n3, n4, n5]

@@ -1,6 +1,6 @@
 # A queue of jobs for any number of workers. One operation stores the result of a job and removes the job from the queue.
 # Only the worker that has the job can call it, so each job has one result.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: jobs, version: 1}
 

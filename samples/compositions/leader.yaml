@@ -1,6 +1,6 @@
 # Leader election for other programs. Each election has one leader at a time, with a term (fencing token).
 # A log has each change of leader, and accepts entries only from the present leader.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: leader, version: 1}
 

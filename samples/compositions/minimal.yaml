@@ -1,5 +1,5 @@
 # The smallest manifest: one key-value store of three replicas, on the nodes n1, n2, n3.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: minimal}
 services:

@@ -1,5 +1,5 @@
 # Recurring jobs for any number of workers. One operation ends a run and stores its report, so each run has exactly one report.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: nightly, version: 1}
 

@@ -1,6 +1,6 @@
 # Compositions on compositions: a partition, extended by an operation that needs a lock, and united with the locks.
 # Only the holder of its lock can place an order. Orders cannot be deleted.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: orders, version: 7}
 defaults: {f: 1, durability: fsync}

@@ -1,6 +1,6 @@
 # Payments between accounts in different groups, each with one entry in a ledger. A payment happens in all groups or in none.
 # If a client repeats it with the same idempotency key, it happens once.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: payments, version: 1}
 

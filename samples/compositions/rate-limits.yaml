@@ -1,5 +1,5 @@
 # Rate limits for an API: a short one against bursts, and a daily one. A request counts for both limits or for neither.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: rate-limits, version: 1}
 

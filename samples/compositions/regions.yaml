@@ -1,6 +1,6 @@
 # Partitions by prefix. Europe is partitioned again, by hash. Each region writes its own audit log,
 # so the partitions are compositions and not plain services.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: regions, version: 1}
 services:

@@ -1,6 +1,6 @@
 # A key-value store spread over three groups by hash. Its operations on several keys happen at one moment,
 # in all groups that have one of the keys.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: sharded, version: 1}
 

@@ -1,5 +1,5 @@
 # A manifest in several files, for several teams. This file combines the services of stock.yaml and payments.yaml.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: shop, version: 1}
 nodes: [n1, n2, n3]

@@ -1,5 +1,5 @@
 # Five replicas tolerate two failures (f: 2). Two of them only vote, so three replicas hold the state.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: witnesses, version: 1}
 nodes: [a, b, c, d, e]

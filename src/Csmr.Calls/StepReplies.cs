@@ -101,7 +101,7 @@ internal static class StepReplies
 
     private static bool IsNamed(OperationPlan plan, StepPlan step) =>
         step.RefuseAs is not null
-        || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals) && !plan.IsSpread && !IsMethod(plan, step));
+        || (plan.Steps.Count > 1 && !plan.IsSpread && !IsMethod(plan, step));
 
     // The author of a C# method has written no steps.
     private static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;

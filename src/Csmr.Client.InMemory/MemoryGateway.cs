@@ -98,7 +98,7 @@ internal sealed class MemoryGateway
     private CallReply ReadChanges(byte[] arguments)
     {
         if (!ChangeRequest.TryRead(_plan, arguments, out var request, out var problem)
-            || Follower.Create(request.Store.All, request.Store.FollowsMoves, request.Prefix, request.After) is not { } follower)
+            || Follower.Create(request.Store.All, request.Prefix, request.After) is not { } follower)
         {
             problem ??= ChangeRequest.NoId;
             return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);

@@ -13,7 +13,7 @@ public sealed class ConsoleServer : IAsyncLifetime
 
     // The store has no 'cas', so the console saves by a transaction.
     private static readonly string Manifest = $$"""
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: {{Name}}}
         nodes: [n1, n2, n3]

@@ -15,7 +15,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     private const string Hostile = "<img src=x onerror=\"document.title='hit'\">\u202egnp";
 
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: webshop, version: 12}
         nodes: [n1, n2, n3]
@@ -281,7 +281,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await Assertions.Expect(page.Locator("tbody tr")).ToHaveCountAsync(130);
 
         var lost = 0;
-        await page.RouteAsync("**/transactions", async route =>
+        await page.RouteAsync("**/delete", async route =>
         {
             await route.FetchAsync();
             lost++;

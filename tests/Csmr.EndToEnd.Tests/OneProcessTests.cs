@@ -164,7 +164,7 @@ public sealed class OneProcessTests
         using var data = new TemporaryDirectory();
         var manifest = data.Sub("bad.yaml");
         await File.WriteAllTextAsync(manifest, """
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: bad, version: 1}
             services:

@@ -14,16 +14,13 @@ public sealed class ReleasedClientTests
         deposit: {"result":30,"version":1}
         deposit, again: True
         transfer: {"result":{"from":20,"to":10}}
-        transfer, refused: kv.out-of-bounds: The sum would be -80, which is not from 0 to 9223372036854775807.
+        transfer, refused: kv.out-of-bounds: Step 'taken' was refused (kv.out-of-bounds): The sum would be -80, which is not from 0 to 9223372036854775807.
         hits: {"result":20}
         held: True
         released: False
         take: to anna
         complete: True
         """;
-
-    private static readonly string AnswersThatNameTheStep =
-        Answers.Replace("The sum", "Step 'taken' was refused (kv.out-of-bounds): The sum", StringComparison.Ordinal);
 
     /// <summary>A program of the first release must be compiled again for today's client, which has moved its types.</summary>
     public static TheoryData<string, bool> Programs =>
@@ -59,6 +56,6 @@ public sealed class ReleasedClientTests
         await using var caller = OwnedProcess.Start(["dotnet", folder.Sub("Caller.dll"), $"127.0.0.1:{port}"], null, folder.Path, null);
 
         Assert.True(await caller.WaitForExitAsync(TimeSpan.FromMinutes(2)) == 0, caller.Output);
-        Assert.Equal(release.Level < Levels.StepsNameRefusals ? Answers : AnswersThatNameTheStep, caller.Output);
+        Assert.Equal(Answers, caller.Output);
     }
 }

@@ -25,7 +25,7 @@ public sealed class SharedCluster : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private static string WriteManifest(IReadOnlyList<string> nodes) => $$"""
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: {{Name}}, version: 1}
         nodes: [{{string.Join(", ", nodes)}}]

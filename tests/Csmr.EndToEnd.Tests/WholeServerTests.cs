@@ -15,7 +15,7 @@ namespace Csmr.EndToEnd.Tests;
 public sealed partial class WholeServerTests(WholeServerTests.Server server) : IClassFixture<WholeServerTests.Server>
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: whole, version: 1}
         defaults: {f: 1, consistency: independent}

@@ -96,7 +96,7 @@ public sealed class WorkerKillTests
     }
 
     private static string WriteManifest(IReadOnlyList<string> nodes) => $$$"""
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: work, version: 1}
         nodes: [{{{string.Join(", ", nodes)}}}]

@@ -3,7 +3,7 @@ fullnameOverride: five
 replica: {count: 5, spreadOverZones: "off"}
 manifest:
   text: |
-    apiVersion: csmr/v1
+    apiVersion: csmr/v3
     kind: Composition
     metadata: {name: five}
     defaults: {f: 2}

@@ -5,7 +5,7 @@ image:
   pullSecrets: [registry]
 manifest:
   text: |
-    apiVersion: csmr/v1
+    apiVersion: csmr/v3
     kind: Composition
     metadata: {name: orders, version: 3}
     include: [stock.yaml]
@@ -15,7 +15,7 @@ manifest:
     expose: [orders, locks, stock]
   files:
     stock.yaml: |
-      apiVersion: csmr/v1
+      apiVersion: csmr/v3
       kind: Composition
       metadata: {name: stock}
       services:

@@ -1,5 +1,5 @@
 # Payments are noted and never changed. Included by shop.yaml; good by itself too.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: payments, version: 1}
 services:

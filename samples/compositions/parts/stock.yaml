@@ -1,5 +1,5 @@
 # What there is to sell. Included by shop.yaml; good by itself too.
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: stock, version: 1}
 services:

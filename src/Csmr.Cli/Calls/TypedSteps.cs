@@ -84,7 +84,7 @@ internal sealed class TypedSteps(OperationCatalog catalog, TypedValues values, b
         var call = new Dictionary<string, object>(StringComparer.Ordinal) { ["id"] = id, ["call"] = operation.UniqueName, ["with"] = with };
         if (operation is { ResultType: "bool", Described.ChangesIfNo: not true })
         {
-            // Without any condition, csmr/v3 refuses a cas or an acquire that answers false.
+            // Without any condition, the gateway refuses a cas or an acquire that answers false.
             call["require"] = allowsNo ? true : $"${id}.result";
         }
 

@@ -71,7 +71,7 @@ public sealed class CsmrTransaction
         return this;
     }
 
-    /// <summary>Names the refusal of the last step, also if the step does not meet its condition. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Names the refusal of the last step, also if the step does not meet its condition.</summary>
     /// <param name="code">The code of the exception, such as <c>out-of-stock</c>.</param>
     /// <returns>This transaction.</returns>
     /// <exception cref="InvalidOperationException">The transaction has no step yet.</exception>
@@ -84,7 +84,7 @@ public sealed class CsmrTransaction
     }
 
     /// <summary>
-    /// Executes steps of one service. They name it only if the gateway asks for that, because older manifests refuse such names.
+    /// Executes steps of one service. They name it only if the gateway asks for that, which saves the search for the service.
     /// </summary>
     internal async Task<CallResult> RunInAsync(
         Func<CancellationToken, Task<string?>> findService, CallOptions options, CancellationToken cancellationToken)
@@ -147,7 +147,7 @@ public sealed class CsmrTransaction
     // Names of arguments have no hyphens, so these names are unique.
     internal static string NameValue(string step, string argument) => $"{step}-{argument}";
 
-    /// <summary>Names the service in the first step. Only manifests from <c>csmr/v3</c> on allow that.</summary>
+    /// <summary>Names the service in the first step.</summary>
     internal void NameFirstService(string service) => _steps[0]["call"] = $"{service}.{_steps[0]["call"]}";
 }
 

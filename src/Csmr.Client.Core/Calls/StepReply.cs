@@ -28,7 +28,7 @@ public sealed class StepReply
     /// <summary>With <see cref="CallOptions.IsExplained"/>, if the step is done: its answer, a JSON object with the member <c>result</c> and the further fields; otherwise empty.</summary>
     public byte[] Answer { get; init; } = [];
 
-    /// <summary>The code of its refusal: with <see cref="CallOptions.IsExplained"/>, or if it ended a call of <c>csmr/v3</c>.</summary>
+    /// <summary>The code of its refusal: with <see cref="CallOptions.IsExplained"/>, or if it ended the call.</summary>
     public string Code { get; init; } = "";
 
     /// <summary>With <see cref="CallOptions.IsExplained"/>, if the step is not done: the reason, for a person.</summary>

@@ -31,13 +31,13 @@ public enum StoreChangeType
 public sealed record StoreChange(string Id, StoreChangeType Type, string Key = "", JsonElement Value = default, long Version = 0, string? Reason = null)
 {
     /// <summary>
-    /// Stands for an id: the events begin with <see cref="StoreChangeType.Synced"/>, without the keys. It needs <c>csmr/v3</c>.
+    /// Stands for an id: the events begin with <see cref="StoreChangeType.Synced"/>, without the keys.
     /// </summary>
     public const string Now = "now";
 
     /// <summary>
     /// Whether this is the last change of a log entry, so the client has all writes of a call to one group. Always false before
-    /// <see cref="StoreChangeType.Synced"/>, and before <c>csmr/v3</c>.
+    /// <see cref="StoreChangeType.Synced"/>.
     /// </summary>
     public bool IsLast { get; init; }
 

@@ -34,10 +34,7 @@ public abstract class CsmrException : Exception
 public sealed class CsmrRefusedException(string code, string message)
     : CsmrException(CallStatus.Refused, Certainty.NotDone, code, message)
 {
-    /// <summary>
-    /// The name of the refused step; null if the answer has no steps. Before <c>csmr/v3</c>, this is the first refused step, also if the
-    /// operation went on after it.
-    /// </summary>
+    /// <summary>The name of the refused step; null if the answer has no steps.</summary>
     public string? Step => Steps.Where(static step => step.State == "refused")
         .OrderByDescending(step => step.Code == Code && Message.StartsWith(step.Detail, StringComparison.Ordinal))
         .FirstOrDefault()?.Step;

@@ -125,11 +125,11 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<JobResult?> GetResultAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the dead jobs. A service of <c>csmr/v1</c> or <c>csmr/v2</c> shows only the 100 that died first.</summary>
+    /// <summary>Lists the dead jobs.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The jobs, sorted by number; before <c>csmr/v3</c>, in the order in which they died.</returns>
+    /// <returns>The jobs, sorted by number.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<DeadJob>> ListDeadAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -176,7 +176,7 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<QueueStats> GetStatsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the jobs that are not dead, a page at a time. Before <c>csmr/v3</c>, a service shows only the first 100.</summary>
+    /// <summary>Lists the jobs that are not dead, a page at a time.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -193,7 +193,7 @@ public interface IJobQueue
     IAsyncEnumerable<ListedQueue> ListQueuesAsync(
         string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Shows all that the queue knows of a job. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Shows all that the queue knows of a job.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="job">The job's number.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -203,7 +203,7 @@ public interface IJobQueue
     Task<FoundJob?> FindAsync(
         string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes a job that is ready or delayed. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Removes a job that is ready or delayed.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="job">The job's number.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -213,7 +213,7 @@ public interface IJobQueue
     Task<bool> CancelAsync(
         string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes all ready and delayed jobs, or all dead ones. Taken jobs stay. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Removes all ready and delayed jobs, or all dead ones. Taken jobs stay.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="dead">Whether the dead jobs are removed instead.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -223,7 +223,7 @@ public interface IJobQueue
     Task<long> PurgeAsync(
         string queue, bool dead = false, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes the results of all completed jobs. It needs <c>csmr/v3</c> and level 11.</summary>
+    /// <summary>Removes the results of all completed jobs. It needs level 11.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -231,7 +231,7 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PurgeResultsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces the limits of a queue. They hold for all workers together. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Replaces the limits of a queue. They hold for all workers together.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="limits">The limits.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -241,7 +241,7 @@ public interface IJobQueue
     Task SetLimitsAsync(
         string queue, QueueLimits limits, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Changes settings of one queue. It needs <c>csmr/v3</c> and level 9.</summary>
+    /// <summary>Changes settings of one queue.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="change">The settings to change.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -251,7 +251,7 @@ public interface IJobQueue
     Task<QueueSettings> ConfigureAsync(
         string queue, QueueSettingsChange change, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads the settings that hold for a queue. It needs <c>csmr/v3</c> and level 9.</summary>
+    /// <summary>Reads the settings that hold for a queue.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -312,13 +312,13 @@ public sealed record JobOptions
 /// <param name="Reason">Why it failed; empty if that was not stored.</param>
 public sealed record DeadJob(long Job, JsonElement Body, string Reason)
 {
-    /// <summary>The caller's id for the job; null if it has none, and before <c>csmr/v3</c>.</summary>
+    /// <summary>The caller's id for the job; null if it has none.</summary>
     public string? Id { get; init; }
 
-    /// <summary>The job's priority; null before <c>csmr/v3</c>.</summary>
+    /// <summary>The job's priority.</summary>
     public long? Priority { get; init; }
 
-    /// <summary>The job's order key; null if it has none, and before <c>csmr/v3</c>.</summary>
+    /// <summary>The job's order key; null if it has none.</summary>
     public string? OrderKey { get; init; }
 
     internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;

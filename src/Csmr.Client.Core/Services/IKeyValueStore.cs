@@ -182,7 +182,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<KeyExpiry> GetExpiryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sets the value of a key. If the key expires, it keeps its end. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Sets the value of a key. If the key expires, it keeps its end.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
@@ -194,7 +194,7 @@ public interface IKeyValueStore
         string key, T value, CallOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull;
 
-    /// <summary>Deletes a key if it has an expected version. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Deletes a key if it has an expected version.</summary>
     /// <param name="key">The key.</param>
     /// <param name="expectedVersion">The version that the key must have.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>

@@ -51,7 +51,7 @@ public interface ILockService
     /// <param name="key">The lock's name.</param>
     /// <param name="owner">The owner's name; not null. Leave it out for the caller's session.</param>
     /// <param name="leaseSeconds">
-    /// The new lease; as long as the previous one if null. Before a cluster's upgrade to level 7 is finished, null means the service's default.
+    /// The new lease; as long as the previous one if null.
     /// </param>
     /// <param name="token">The token from acquire, to renew only this grant; not null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>

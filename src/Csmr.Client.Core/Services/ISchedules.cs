@@ -70,7 +70,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedSchedule> ListAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Does what <see cref="ScheduleAsync"/> does, and tells the next times. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Does what <see cref="ScheduleAsync"/> does, and tells the next times.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
     /// <param name="name">The schedule's name.</param>
     /// <param name="schedule">Its times and content.</param>
@@ -81,7 +81,7 @@ public interface ISchedules
     Task<SavedSchedule> SaveAsync(
         string queue, string name, CronSchedule schedule, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Lets no run begin at the schedule's times. These count as missed. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Lets no run begin at the schedule's times. These count as missed.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
     /// <param name="name">The schedule's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -91,7 +91,7 @@ public interface ISchedules
     Task<bool> PauseAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Ends the pause of a schedule. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Ends the pause of a schedule.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
     /// <param name="name">The schedule's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -101,7 +101,7 @@ public interface ISchedules
     Task<bool> ResumeAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Makes one further run due now, also in a pause. The schedule's times stay. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Makes one further run due now, also in a pause. The schedule's times stay.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
     /// <param name="name">The schedule's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -111,7 +111,7 @@ public interface ISchedules
     Task<bool> RunNowAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the queues that have schedules, a page at a time. It needs <c>csmr/v3</c>.</summary>
+    /// <summary>Lists the queues that have schedules, a page at a time.</summary>
     /// <param name="prefix">The prefix of the names; not null. Leave it out for all.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -127,7 +127,6 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == "queue.full")
         {
-            // Only a service of csmr/v3 refuses a part, and only such a service knows the argument limit.
             var part = await caller.InvokeAsync("redrive-all", ServiceCaller.ForPart(options, 2), cancellationToken, ("queue", queue), ("limit", int.MaxValue)).ConfigureAwait(false);
             return part.Result.GetInt64();
         }
@@ -241,17 +240,6 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
             [("queue", queue), ("job", job.Job), ("token", job.Token), ("delaySeconds", delaySeconds), ("reason", text)]);
     }
 
-    /// <summary>
-    /// Gives a job back that no worker has tried this time, so it must not count as a dead job. Each version can do this.
-    /// </summary>
-    public async Task ReleaseUntriedAsync(string queue, TakenJob job)
-    {
-        if (IsDead(await AbandonAsync(queue, job, reason: null, delaySeconds: null).ConfigureAwait(false)))
-        {
-            await ((IJobQueue)this).RedriveAsync(queue, job.Job).ConfigureAwait(false);
-        }
-    }
-
     private static QueueSettings ParseSettings(CallResult answer) => answer.Result.Deserialize<QueueSettings>(JsonArguments.Options)!;
 
     private static QueuedJob ParseQueued(JsonElement job, JsonSerializerOptions format) =>
@@ -286,11 +274,11 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
         try
         {
-            await ReleaseUntriedAsync(queue, job).ConfigureAwait(false);
+            await ((IJobQueue)this).GiveBackAsync(queue, job).ConfigureAwait(false);
         }
         catch (CsmrException)
         {
-            // The lease ends by itself. A composition may lack these operations.
+            // The lease ends by itself. A composition may lack this operation.
         }
     }
 }

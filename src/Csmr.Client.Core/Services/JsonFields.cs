@@ -5,7 +5,7 @@ namespace Csmr.Client;
 /// <summary>Reads fields that may be null.</summary>
 internal static class JsonFields
 {
-    /// <summary>Returns a member; null if it is null, or if the service has an older version that lacks it.</summary>
+    /// <summary>Returns a member; null if it is null, or if the answer lacks it.</summary>
     public static JsonElement? Find(this JsonElement json, string member) =>
         json.TryGetProperty(member, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
 

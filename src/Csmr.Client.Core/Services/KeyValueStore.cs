@@ -8,7 +8,6 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 {
     private const long PageItems = 1000;
 
-    // Only a service of csmr/v3 refuses a large range, and only such a service knows the argument limit.
     private const string TooManyKeys = "kv.too-many-keys";
     private const long CountedMax = 100_000;
     private const long DeletedMax = 10_000;

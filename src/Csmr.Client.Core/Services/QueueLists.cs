@@ -7,10 +7,10 @@ namespace Csmr.Client;
 /// <param name="Taken">The jobs that workers have.</param>
 /// <param name="Delayed">The jobs whose delay has not ended.</param>
 /// <param name="Dead">The jobs whose last attempt has failed.</param>
-/// <param name="Dropped">The dead jobs that were dropped since the queue was last empty; 0 before <c>csmr/v2</c>.</param>
+/// <param name="Dropped">The dead jobs that were dropped since the queue was last empty.</param>
 public sealed record QueueStats(long Ready, long Taken, long Delayed, long Dead, long Dropped)
 {
-    /// <summary>Since when the oldest job that is not dead has been due; null if none is, and before <c>csmr/v3</c>.</summary>
+    /// <summary>Since when the oldest job that is not dead has been due; null if none is.</summary>
     public DateTimeOffset? OldestAt { get; init; }
 
     /// <summary>The queue's limits.</summary>
@@ -41,13 +41,13 @@ public sealed record ListedQueue(string Queue, long Jobs, long Dead);
 /// <param name="Attempts">How often it was taken.</param>
 public sealed record QueuedJob(long Job, JsonElement Body, string State, long Attempts)
 {
-    /// <summary>The caller's id for the job; null if it has none, and before <c>csmr/v3</c>.</summary>
+    /// <summary>The caller's id for the job; null if it has none.</summary>
     public string? Id { get; init; }
 
-    /// <summary>The job's priority; null before <c>csmr/v3</c>.</summary>
+    /// <summary>The job's priority.</summary>
     public long? Priority { get; init; }
 
-    /// <summary>The job's order key; null if it has none, and before <c>csmr/v3</c>.</summary>
+    /// <summary>The job's order key; null if it has none.</summary>
     public string? OrderKey { get; init; }
 
     internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;

@@ -68,30 +68,9 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
 
         public Completion NewCompletion() => caller.NewCompletion("complete", ("queue", queue), ("job", job.Job), ("token", job.Token));
 
-        public async Task<bool> FailAsync(string reason, long? delaySeconds)
-        {
-            try
-            {
-                return JobQueue.IsDead(await jobs.AbandonAsync(queue, job, reason, delaySeconds).ConfigureAwait(false));
-            }
-            catch (CsmrInvalidCallException)
-            {
-                // A service of csmr/v1 takes no reason.
-                return JobQueue.IsDead(await jobs.AbandonAsync(queue, job, reason: null, delaySeconds).ConfigureAwait(false));
-            }
-        }
+        public async Task<bool> FailAsync(string reason, long? delaySeconds) =>
+            JobQueue.IsDead(await jobs.AbandonAsync(queue, job, reason, delaySeconds).ConfigureAwait(false));
 
-        public async Task GiveBackAsync()
-        {
-            try
-            {
-                await ((IJobQueue)jobs).GiveBackAsync(queue, job).ConfigureAwait(false);
-            }
-            catch (CsmrInvalidCallException)
-            {
-                // A service of csmr/v1 counts each attempt.
-                await jobs.ReleaseUntriedAsync(queue, job).ConfigureAwait(false);
-            }
-        }
+        public Task GiveBackAsync() => ((IJobQueue)jobs).GiveBackAsync(queue, job);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ArgumentCasts(CompilationContext context, StepScope scope)
     /// <summary>Returns an argument with its casts. It is unchanged if it needs none, or if the compiler knows that it is wrong.</summary>
     public Expression Apply(ParameterDefinition parameter, Expression expression, NullFacts facts)
     {
-        if (!context.Version.Has(Levels.StepsReadMembers) || expression is ConstantExpression)
+        if (expression is ConstantExpression)
         {
             return expression;
         }

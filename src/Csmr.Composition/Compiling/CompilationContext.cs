@@ -23,9 +23,6 @@ internal sealed class CompilationContext(FindingList findings)
     /// <summary>Whether some definitions could not be read. An unknown name may then be one of them.</summary>
     public bool MayLackNames { get; init; }
 
-    /// <summary>The version of the manifest.</summary>
-    public required ApiVersion Version { get; init; }
-
     /// <summary>The groups of all services. They are known before any step is compiled.</summary>
     public IReadOnlyList<GroupPlan> Groups { get; set; } = [];
 

@@ -125,16 +125,14 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
                 : null;
         }
 
-        var operators = ManifestKeys.GetValueOperators(scope.Version);
+        var operators = ManifestKeys.ValueOperators;
         if (!operators.Contains(name))
         {
-            var later = ApiVersion.All.FirstOrDefault(version => ManifestKeys.GetValueOperators(version).Contains(name));
             findings.Add(
                 FindingCodes.BadExpression,
                 entry.KeyPosition,
-                $"there is no operator '{Suggestion.Shown(entry.Key)}'{(later is null ? "" : $" in {scope.Version.Name}")}",
-                later?.RemedyForOlder
-                ?? Suggestion.Among(entry.Key, "there are", operators.Concat(ManifestKeys.Condition.Keys).Select(static one => $"${one}")));
+                $"there is no operator '{Suggestion.Shown(entry.Key)}'",
+                Suggestion.Among(entry.Key, "there are", operators.Concat(ManifestKeys.Condition.Keys).Select(static one => $"${one}")));
             return null;
         }
 
@@ -203,16 +201,14 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
 
     private bool IsOperand(Expression operand, Position position)
     {
-        var hasFractions = scope.Version.Has(Levels.ExactNumbers);
         var isOne = ReferenceEquals(operand.Type, ValueType.Long)
             || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression)
-            || (hasFractions && operand is ConstantExpression known && ExactNumber.Of(known.Constant) is not null);
+            || (operand is ConstantExpression known && ExactNumber.Of(known.Constant) is not null);
         if (!isOne)
         {
             var isNumber = operand is ConstantExpression { Constant: { Kind: ValueKind.Json } constant } && JsonShape.IsNumber(constant.AsJson());
             var found = IsNull(operand) ? "null" : isNumber ? "a number with a fraction, an exponent or more than 64 bits" : $"a {operand.Type}";
-            var wanted = hasFractions ? "numbers takes a long or a decimal" : "integers takes a long";
-            findings.Add(FindingCodes.WrongType, position, $"an operator on {wanted}, but this is {found}");
+            findings.Add(FindingCodes.WrongType, position, $"an operator on numbers takes a long or a decimal, but this is {found}");
         }
 
         return isOne;

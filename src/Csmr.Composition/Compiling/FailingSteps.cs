@@ -10,8 +10,7 @@ internal static class FailingSteps
     /// Marks the steps of users' machines. Built-in machines are trusted not to throw, so their calls save no state and wait for no votes.
     /// </summary>
     public static OperationPlan Mark(OperationPlan plan, CompilationContext context) =>
-        context.Version.Has(Levels.FaultsTakeStepsBack)
-        && plan is { RollsStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
+        plan is { RollsStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
             ? plan with { Steps = [.. plan.Steps.Select(step => RunsCodeOfUser(step, context) ? step with { MayFail = true } : step)] }
             : plan;
 

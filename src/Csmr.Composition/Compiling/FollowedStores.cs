@@ -26,8 +26,7 @@ internal static class FollowedStores
 
             var read = service.Operations.FirstOrDefault(operation => FindGroups(operation).Length > 0 && IsNamedAsItsStep(operation));
             var own = FindGroups(read);
-            var followsMoves = context.Version.Has(Levels.SpreadsOperations);
-            var services = groups.Where(group => followsMoves && own.Contains(group.Id)).Select(static group => group.Service).ToHashSet();
+            var services = groups.Where(group => own.Contains(group.Id)).Select(static group => group.Service).ToHashSet();
             var all = new StoreGroups(own,
                 [.. groups.Where(one => one.IsSpare && services.Contains(one.Service)).Select(static one => one.Id)]);
             OperationPlan[] readers = [.. exposed.Where(operation => !own.Except(FindGroups(operation)).Any())];
@@ -46,7 +45,6 @@ internal static class FollowedStores
             followed.Add(new FollowedStore(name.Value, own, readers)
             {
                 All = all,
-                FollowsMoves = followsMoves,
                 WholeReads = read is null ? [] : ListWholeReads(read, exposed.Where(one => FindGroups(one).Length > 0), exposed),
             });
         }

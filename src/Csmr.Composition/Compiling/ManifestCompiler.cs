@@ -27,29 +27,26 @@ public static class ManifestCompiler
         }
 
         var root = loader.Files[0];
-        var version = root.ApiVersion.Value;
-        var context = new CompilationContext(findings) { Version = version, MayLackNames = loader.IsPartial };
+        var context = new CompilationContext(findings) { MayLackNames = loader.IsPartial };
         var (groups, nodes, operations) = Compose(loader, context);
         var followed = findings.HasError ? [] : FollowedStores.Compile(root, context, groups, operations);
         if (findings.HasError)
         {
-            var machines = loader.Catalog.Machines.Concat(loader.Newer).Select(static machine => machine.Definition);
-            return new CompilationResult(null, NewerNames.Explain(findings.Sorted(source.Path), machines, version, CompileAs));
+            return new CompilationResult(null, findings.Sorted(source.Path));
         }
 
         var plan = new Plan
         {
             Name = root.Name!.Value,
             Version = root.Version,
-            ApiVersion = version,
             Nodes = nodes,
             Groups = [.. groups.Select(group =>
                 group with { Keys = context.GetKeys(group.Id), IsFollowed = followed.Any(store => store.All.Holders.Contains(group.Id)) })],
             Followed = followed,
             Compositions = ShapeReader.Read(loader.Files),
             Exposed = [.. root.Expose.Select(static name => name.Value)],
-            AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,
-            Operations = [.. StateReads.AddTo(operations, context).Select(operation => operation.ExposeIn(version))],
+            AllowsTransactions = root.Transactions != false,
+            Operations = [.. StateReads.AddTo(operations, context).Select(static operation => operation.Expose())],
         };
         plan = WorkflowCompiler.Apply(plan, loader.Files, context);
         plan = MessageRoutes.Apply(plan, loader.Files, context);
@@ -65,21 +62,14 @@ public static class ManifestCompiler
         PlanChecks.WarnOfWholeStates(plan, loader.Files, findings);
         PlanChecks.WarnOfIdleThreads(plan, loader.Files, findings);
         return new CompilationResult(plan, findings.Sorted(source.Path));
-
-        FindingList CompileAs(ApiVersion later)
-        {
-            var context = new CompilationContext(new FindingList()) { Version = later, MayLackNames = loader.IsPartial };
-            Compose(loader, context);
-            return context.Findings;
-        }
     }
 
-    /// <summary>Compiles the loaded files to groups and operations, with the meaning of a version of the manifest's format.</summary>
+    /// <summary>Compiles the loaded files to groups and operations.</summary>
     private static (IReadOnlyList<GroupPlan> Groups, IReadOnlyList<string> Nodes, IReadOnlyList<OperationPlan> Operations) Compose(
         ManifestLoader loader, CompilationContext context)
     {
         var (root, findings) = (loader.Files[0], context.Findings);
-        var services = new ServiceBuilder(context, loader, context.Version);
+        var services = new ServiceBuilder(context, loader);
         foreach (var file in Distinct(loader.Files, findings))
         {
             services.Take(file, file.Defaults.Over(root.Defaults));
@@ -130,7 +120,7 @@ public static class ManifestCompiler
             .ToArray();
         foreach (var (node, defaults) in compositions)
         {
-            context.Add(node, new OperationPromise(defaults.Consistency ?? Consistency.Atomic, defaults.OnRefusal ?? context.Version.OnRefusal));
+            context.Add(node, new OperationPromise(defaults.Consistency ?? Consistency.Atomic, defaults.OnRefusal ?? UndoRule.Undo));
         }
 
         _ = new CompositionBuilder(context);

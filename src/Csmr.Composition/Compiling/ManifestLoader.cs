@@ -17,11 +17,8 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
     /// <summary>The files in the order of their inclusion, with the root first; empty if the root cannot be read.</summary>
     public IReadOnlyList<ManifestFile> Files => _files;
 
-    /// <summary>The available machines, including those of the assemblies, except machines that are newer than the manifest's version.</summary>
+    /// <summary>The available machines, including those of the assemblies.</summary>
     public MachineCatalog Catalog { get; private set; } = catalog;
-
-    /// <summary>The machines that are newer than the manifest's version. An assembly may contain machines with the same names.</summary>
-    public IReadOnlyList<IStateMachineType> Newer { get; private set; } = [];
 
     /// <summary>Whether a file or a part of one could not be read.</summary>
     public bool IsPartial { get; private set; }
@@ -54,12 +51,6 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
     {
         if (Catalog.Find(name.Value) is null && source.FindMachine?.Invoke(name.Value) is { } found)
         {
-            if (_files[0].ApiVersion.Value.GetDefinition(found.Definition).Operations.Count == 0)
-            {
-                Newer = [.. Newer, found];
-                return;
-            }
-
             Catalog = Catalog.With(found);
         }
 
@@ -89,7 +80,6 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
 
         IsPartial |= file.IsPartial;
         _files.Add(file);
-        TakeVersion(file);
         foreach (var assembly in file.Assemblies)
         {
             AddAssembly(path, assembly);
@@ -98,25 +88,6 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
         foreach (var included in file.Includes)
         {
             Include(path, included, [.. includers, path]);
-        }
-    }
-
-    /// <summary>Reads the version of a file. The root file's version determines the available machines. All files must have the same version, so that an included file has one meaning.</summary>
-    private void TakeVersion(ManifestFile file)
-    {
-        var (root, own) = (_files[0], file.ApiVersion);
-        if (file == root)
-        {
-            Newer = [.. Catalog.Machines.Where(machine => own.Value.GetDefinition(machine.Definition).Operations.Count == 0)];
-            Catalog = Newer.Count == 0 ? Catalog : new MachineCatalog(Catalog.Machines.Except(Newer));
-        }
-        else if (own.Value != root.ApiVersion.Value)
-        {
-            findings.Add(
-                FindingCodes.WrongChoice,
-                own.Position,
-                $"this file has '{own.Value.Name}', but the including file '{Suggestion.Shown(root.Position.File)}' has '{root.ApiVersion.Value.Name}'",
-                "write the same 'apiVersion' in all files of a manifest");
         }
     }
 

@@ -47,7 +47,6 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         var scope = new StepScope(
             [.. declared.OrderBy(static parameter => parameter.IsOptional)], [.. node.Steps.Select(static step => step.Id.Value)])
         {
-            Version = context.Version,
         };
         var isWhole = !node.IsBroken && node.Steps.Count > 0;
         var promise = GetPromise(node);
@@ -79,7 +78,7 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         var unseen = new UnseenConditions(scope, nodes, referred) { Outputs = answer.Outputs };
         scope.Replace(promise.RollsStepsBack ? unseen.Require() : unseen.StopBehind(_findings));
         var plan = Finish(node, scope, answer, inherited, promise);
-        return plan is not null && new UndoChecks(context.Version, _findings).Check(plan, nodes) ? plan : null;
+        return plan is not null && new UndoChecks(_findings).Check(plan, nodes) ? plan : null;
     }
 
     /// <summary>Compiles the answer: the manifest's <c>return</c>, or else the answer of the only step, or of the step that calls the extended operation.</summary>

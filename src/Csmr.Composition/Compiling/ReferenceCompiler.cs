@@ -161,15 +161,14 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
 
     private static string? AdviseOperator(string[] path) => OperatorAdvice.Find($"${string.Join('.', path)}");
 
-    private string AdviseOnMember(ValueType type, string name) =>
+    private static string AdviseOnMember(ValueType type, string name) =>
         type.Fields.Count > 0 ? Suggestion.Among(name, "it has", type.Fields.Select(static field => field.Name))
         : !ReferenceEquals(type, ValueType.Json) ? "only records have members"
-        : scope.Version.Has(Levels.StepsReadMembers) ? "the name of a member has letters, digits, '_' and '-'"
-        : $"a step can read a member of any JSON value; {ApiVersion.FirstWith(Levels.StepsReadMembers).RemedyForOlder}";
+        : "the name of a member has letters, digits, '_' and '-'";
 
     // With other characters, '$order.value.cents + 1' would be a member that is always missing.
-    private bool MayHaveMember(ValueType type, string name) => ReferenceEquals(type, ValueType.Json)
-        && scope.Version.Has(Levels.StepsReadMembers) && name.All(static letter => char.IsLetterOrDigit(letter) || letter is '_' or '-');
+    private static bool MayHaveMember(ValueType type, string name) => ReferenceEquals(type, ValueType.Json)
+        && name.All(static letter => char.IsLetterOrDigit(letter) || letter is '_' or '-');
 
     private bool TryMember(Expression source, string name, [NotNullWhen(true)] out Expression? member)
     {

@@ -11,8 +11,7 @@ namespace Csmr.Composition.Compiling;
 /// <summary>Creates the groups of the services and their operations.</summary>
 /// <param name="context">The shared state of the compilation.</param>
 /// <param name="loader">Contains the machines.</param>
-/// <param name="version">The manifest's version, which determines the operations of built-in machines.</param>
-internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader loader, ApiVersion version)
+internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader loader)
 {
     // The maximum of '--body-kib'.
     private const int RequestBytesMax = 16 << 20;
@@ -28,13 +27,11 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         foreach (var node in file.Services)
         {
             var machine = Machine(node);
-            var definition = machine is null ? null : version.GetDefinition(machine.Definition);
             var shape = GroupSize.Of(node, defaults, _findings);
             var function = node.Partitions is null ? null : PartitionFunctions.Make(node.Partitions, _findings);
             _drafts.Add(new ServiceDraft(node, machine, shape, function)
             {
-                Definition = definition,
-                Settings = definition is null ? null : Settings(node, machine!.Definition, definition),
+                Settings = machine is null ? null : Settings(node, machine.Definition),
                 Durability = node.Durability ?? defaults.Durability ?? Durability.Fsync,
             });
         }
@@ -59,7 +56,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         var named = _drafts.SelectMany(static draft => draft.Groups.Concat(draft.Spares).Select((id, part) => (draft, id, part)));
         foreach (var ((draft, id, part), position) in named.OrderBy(static entry => entry.id.Name, StringComparer.Ordinal).Select(static (entry, i) => (entry, i)))
         {
-            if (draft.Machine is null || draft.Definition is null || draft.Settings is null)
+            if (draft.Machine is null || draft.Settings is null)
             {
                 continue;
             }
@@ -73,7 +70,6 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
                 AllowedNodes = draft.Node.Placement?.Value.Select(static node => node.Value).ToArray(),
                 Function = draft.Function,
                 Machine = draft.Machine,
-                Definition = draft.Definition,
                 Settings = draft.Settings,
                 Replicas = placement.Replicas(draft.Node, draft.Shape, draft.Node.Placement is null ? position : part),
                 F = draft.Shape.F,
@@ -116,16 +112,17 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
 
     private CompiledService Part(ServiceDraft draft, GroupId group)
     {
-        var part = new CompiledService(draft.Node.Name.Value) { Title = $"machine '{draft.Definition!.Name}'" };
-        foreach (var operation in draft.Definition.Offered)
+        var machine = draft.Machine!.Definition;
+        var part = new CompiledService(draft.Node.Name.Value) { Title = $"machine '{machine.Name}'" };
+        foreach (var operation in machine.Offered)
         {
-            var since = draft.Definition.Find(operation.OfferedName)!.Since;
-            var isGained = draft.Definition.IsPartOfPlatform && draft.Definition.Operations.Any(other => other.Since < since);
-            var plan = SingleStepPlans.Of(part.Name, operation, draft.Settings!, new SingleRouter(group), HasKeys(draft.Definition));
+            var since = machine.Find(operation.OfferedName)!.Since;
+            var isGained = machine.IsPartOfPlatform && machine.Operations.Any(other => other.Since < since);
+            var plan = SingleStepPlans.Of(part.Name, operation, draft.Settings!, new SingleRouter(group), HasKeys(machine));
             plan = plan with { NameSince = isGained ? since : 0 };
 
             // Groups in memory lose their state at different times, so no atomic call can use them together.
-            var maySpread = version.Has(Levels.SpreadsOperations) && draft.Durability == Durability.Fsync;
+            var maySpread = draft.Durability == Durability.Fsync;
             part.Set(maySpread ? plan with { Spread = SpreadOperation.Of(plan, draft.Settings!, draft.Spares) } : plan);
         }
 
@@ -141,8 +138,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
             return null;
         }
 
-        var machine = loader.Catalog.Find(node.Machine.Value)
-            ?? loader.Newer.FirstOrDefault(younger => younger.Definition.Name == node.Machine.Value && version.GetDefinition(younger.Definition).Operations.Count > 0);
+        var machine = loader.Catalog.Find(node.Machine.Value);
         if (machine is null && !loader.LacksAssembly)
         {
             _findings.Add(
@@ -156,8 +152,8 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         return machine;
     }
 
-    /// <summary>Reads the settings and checks them against those of the manifest's version. The machine gets the defaults of newer settings.</summary>
-    private MachineSettings? Settings(ServiceNode node, MachineDefinition whole, MachineDefinition machine)
+    /// <summary>Reads and checks the settings.</summary>
+    private MachineSettings? Settings(ServiceNode node, MachineDefinition machine)
     {
         var given = new Dictionary<string, Value>(StringComparer.Ordinal);
         var isWhole = true;
@@ -185,7 +181,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
             }
         }
 
-        return isWhole ? new MachineSettings(whole, given) : null;
+        return isWhole ? new MachineSettings(machine, given) : null;
     }
 
     private void Check(MachineDefinition machine, SettingDefinition setting, YamlNode node, Value value)
@@ -220,8 +216,6 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
     /// <summary>A service before its groups are created.</summary>
     private sealed record ServiceDraft(ServiceNode Node, IStateMachineType? Machine, GroupSize Shape, PartitionFunction? Function)
     {
-        public MachineDefinition? Definition { get; init; }
-
         public MachineSettings? Settings { get; init; }
 
         public Durability Durability { get; init; }

@@ -6,7 +6,7 @@ namespace Csmr.Composition.Compiling;
 /// <summary>Decides between two operations with one name.</summary>
 internal static class SharedNames
 {
-    /// <summary>Chooses the operation that is offered. A manifest stays good if a later <c>apiVersion</c> gives a built-in machine a name that is in use.</summary>
+    /// <summary>Chooses the operation that is offered. A manifest stays good if a later release gives a built-in machine a name that is in use.</summary>
     /// <param name="present">The operation that has the name so far; null if there is none.</param>
     /// <param name="added">The other one.</param>
     /// <param name="position">The place that adds it.</param>

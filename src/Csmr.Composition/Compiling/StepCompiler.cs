@@ -272,7 +272,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
                 FindingCodes.WrongType,
                 position,
                 ArgumentChecks.DescribeWrongType(parameter, expression),
-                ArgumentChecks.AdviseOnType(expression, context.Version));
+                ArgumentChecks.AdviseOnType(expression));
             return false;
         }
 
@@ -339,10 +339,8 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return true;
         }
 
-        // A manifest of a released version that was good stays good.
-        var isError = scope.Given is not null || context.Version.IsStrict;
-        _findings.Add(isError ? FindingCodes.BadText : FindingCodes.DoubtfulText, position, flaw);
-        return !isError;
+        _findings.Add(FindingCodes.BadText, position, flaw);
+        return false;
     }
 
     /// <summary>Records the passed values, for the bounds of the client's arguments. A constant must be within its bounds.</summary>

@@ -16,9 +16,6 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
 
     public IReadOnlyList<ParameterDefinition> Parameters => parameters;
 
-    /// <summary>The version of the manifest.</summary>
-    public required ApiVersion Version { get; init; }
-
     /// <summary>The values of the arguments if a caller has sent them with its transaction; null if only a call gives them.</summary>
     public GivenValues? Given { get; init; }
 

@@ -152,13 +152,9 @@ public sealed class TransactionCompiler
             return null;
         }
 
-        var context = new CompilationContext(findings) { Version = _plan.ApiVersion, Groups = _plan.Groups };
+        var context = new CompilationContext(findings) { Groups = _plan.Groups };
         Array.ForEach(_services, context.Add);
-        var scope = new StepScope(values.Parameters, [.. nodes.Select(static node => node.Id.Value)])
-        {
-            Version = _plan.ApiVersion,
-            Given = values,
-        };
+        var scope = new StepScope(values.Parameters, [.. nodes.Select(static node => node.Id.Value)]) { Given = values };
         if (CompileSteps(nodes, context, scope, findings) is not { } sources)
         {
             return null;
@@ -166,9 +162,8 @@ public sealed class TransactionCompiler
 
         Expression[] referred = [.. scope.Referred];
         var result = returned is null ? AnswerOfSteps(nodes, scope) : new ExpressionCompiler(scope, findings).Value(returned);
-        var isStrict = _plan.ApiVersion.IsStrict;
         var called = nodes.Select(node => (node, GetCallee(node)));
-        if (result is null || findings.HasError || !UnusedValues.Check(values, called, isStrict, findings))
+        if (result is null || findings.HasError || !UnusedValues.Check(values, called, findings))
         {
             return null;
         }
@@ -180,11 +175,11 @@ public sealed class TransactionCompiler
             Parameters = [],
             Fields = [scope.CreateField(OutcomeJson.ResultName, result)],
             Refusals = NamedRefusals.Declare(scope.Steps),
-            Steps = isStrict ? unseen.Require() : scope.Steps,
+            Steps = unseen.Require(),
             Return = [result],
         };
         operation = MarkOwnSteps(FailingSteps.Mark(operation, context), sources);
-        return new TransactionChecks(_plan, findings).Check(operation) ? operation.ExposeIn(_plan.ApiVersion) : null;
+        return new TransactionChecks(_plan, findings).Check(operation) ? operation.Expose() : null;
     }
 
     /// <summary>
@@ -195,7 +190,7 @@ public sealed class TransactionCompiler
     {
         bool[] own = [.. sources.Select(GetCallee).Select(static callee => SingleStepPlans.IsPlain(callee) || callee.IsSpread)];
         var told = operation.Steps.SelectMany(static (step, index) => step.Require is { } rule ? ToldAnswers.FindSteps(index, rule) : [])
-            .Where(step => own[step] && _plan.ApiVersion.Has(Levels.RefusalsTellAnswers))
+            .Where(step => own[step])
             .ToHashSet();
         return operation with
         {

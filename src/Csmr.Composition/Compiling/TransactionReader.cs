@@ -22,10 +22,7 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
     private const int ResultsMax = 32;
     private const int ReturnedResultsMax = 256;
 
-    private static readonly MapKeys Keys = new("transactionStep", ["id", "call", "with", "when", "require", "onRefusal"])
-    {
-        ThirdVersion = ["refuseAs"],
-    };
+    private static readonly MapKeys Keys = new("transactionStep", ["id", "call", "with", "when", "require", "onRefusal", "refuseAs"]);
 
     private int _values;
     private int _results;
@@ -77,9 +74,8 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
     /// <summary>Opens a step without its members that are null. Many clients send null for each member that is not given.</summary>
     private MapReader Open(YamlMap step)
     {
-        var version = operations.Plan.ApiVersion;
-        var given = step.Entries.Where(member => member.Value is not YamlScalar { IsNull: true } || !Keys.In(version).Contains(member.Key));
-        return new MapReader(step with { Entries = [.. given] }, Keys, findings, version);
+        var given = step.Entries.Where(member => member.Value is not YamlScalar { IsNull: true } || !Keys.Keys.Contains(member.Key));
+        return new MapReader(step with { Entries = [.. given] }, Keys, findings);
     }
 
     private bool CheckSize(string place, int resultsMax)

@@ -85,7 +85,7 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
         SingleStepPlans.Of(node.Name.Value, operation, _groups[0].Settings, router, hasKeys: !operation.IsHint);
 
     private OperationPlan Hide(OperationPlan operation) =>
-        (operation with { Service = WorkflowSteps.Service, NeedsService = true }).ExposeIn(plan.ApiVersion);
+        (operation with { Service = WorkflowSteps.Service, NeedsService = true }).Expose();
 
     /// <summary>
     /// Lists each operation under its full name. It also has its own name, and one with its machine, if no other one has them.

@@ -106,7 +106,6 @@ public static class FindingCodes
     public static readonly FindingCode MissingFiles = Warning("CSMR2012", "An assembly refers to files that are missing");
     public static readonly FindingCode StaysDone = Warning("CSMR2013", "A refusal would leave a step done");
     public static readonly FindingCode SavesWholeState = Warning("CSMR2014", "A machine saves its whole state so that a step can be rolled back");
-    public static readonly FindingCode DoubtfulText = Warning("CSMR2015", "An operation cannot read a constant text, or may read it with another meaning");
     public static readonly FindingCode NameTaken = Warning("CSMR2016", "A newer operation is not offered, because an older one has its name");
     public static readonly FindingCode IdleThreads = Warning("CSMR2017", "A machine cannot use several threads");
     public static readonly FindingCode NeverRight = Error("CSMR2018", "A constant is no member of its enum, or no fitting decimal");

@@ -22,8 +22,7 @@ internal sealed class DecimalArgument
         _list = list;
     }
 
-    public static bool IsNamed(MapReader reader, string type) =>
-        type.Equals(TypeName, StringComparison.OrdinalIgnoreCase) && reader.Version.Has(Levels.ExactNumbers);
+    public static bool IsNamed(string type) => type.Equals(TypeName, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a manifest has declared a parameter, or its items, as decimal.</summary>
     public static bool IsDeclared(ParameterDefinition parameter) => parameter.CheckValue?.Target is DecimalArgument;

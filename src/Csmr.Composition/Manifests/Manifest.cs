@@ -18,9 +18,6 @@ public sealed record ManifestFile
 {
     public required Position Position { get; init; }
 
-    /// <summary>The version of the manifest's format. If it is missing or unknown, the most probable one.</summary>
-    public required Located<ApiVersion> ApiVersion { get; init; }
-
     public Located<string>? Name { get; init; }
 
     public long Version { get; init; }

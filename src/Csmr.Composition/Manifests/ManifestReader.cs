@@ -53,15 +53,13 @@ internal sealed class ManifestReader
             return null;
         }
 
-        var version = FindVersion(map);
-        var root = new MapReader(RemoveEmpty(map, ManifestKeys.Root.In(version)), ManifestKeys.Root, _findings, version);
-        var apiVersion = CheckVersion(root);
+        var root = new MapReader(RemoveEmpty(map, ManifestKeys.Root.Keys), ManifestKeys.Root, _findings);
+        CheckApiVersion(root);
         Header(root, "kind", ManifestKeys.Kind);
         var metadata = OpenFilled(root, "metadata", ManifestKeys.Metadata, isRequired: isRoot);
         return new ManifestFile
         {
             Position = map.Position,
-            ApiVersion = apiVersion,
             Name = metadata?.Name("name", isRequired: isRoot),
             Version = metadata?.Long("version", 0, long.MaxValue)?.Value ?? 1,
             Nodes = Nodes(root, "nodes"),
@@ -87,41 +85,19 @@ internal sealed class ManifestReader
 
     /// <summary>Opens a map inside another one, without its empty keys.</summary>
     private static MapReader? OpenFilled(MapReader reader, string key, MapKeys keys, bool isRequired = false) =>
-        reader.Map(key, isRequired) is { } map ? reader.Open(RemoveEmpty(map, keys.In(reader.Version)), keys) : null;
+        reader.Map(key, isRequired) is { } map ? reader.Open(RemoveEmpty(map, keys.Keys), keys) : null;
 
-    /// <summary>Finds the version of a file; the probable one if its name is unknown.</summary>
-    private static ApiVersion FindVersion(YamlMap map)
-    {
-        if (map.Entries.FirstOrDefault(static entry => entry.Key == "apiVersion")?.Value is not YamlScalar { IsNull: false } scalar)
-        {
-            return ApiVersion.First;
-        }
-
-        var version = ApiVersion.Find(scalar.Text);
-        if (version is null)
-        {
-            ApiVersion.RemedyFor(scalar.Text, out version);
-        }
-
-        return version;
-    }
-
-    private static Located<ApiVersion> CheckVersion(MapReader root)
+    private static void CheckApiVersion(MapReader root)
     {
         const string Key = "apiVersion";
-        var text = root.Node(Key) is YamlScalar { IsNull: false } scalar ? new Located<string>(scalar.Text, scalar.Position) : root.Text(Key, isRequired: true);
-        if (text is null)
+        var text = root.Node(Key) is YamlScalar { IsNull: false } scalar
+            ? new Located<string>(scalar.Text, scalar.Position)
+            : root.Text(Key, isRequired: true);
+        if (text is not null && !ManifestKeys.ApiVersions.Contains(text.Value.Trim(), StringComparer.OrdinalIgnoreCase))
         {
-            return new Located<ApiVersion>(root.Version, root.GetPosition(Key));
+            var message = $"'{Key}' cannot be '{Suggestion.Shown(text.Value)}'";
+            root.Wrong(FindingCodes.WrongChoice, text.Position, message, $"write '{Key}: {ManifestKeys.ApiVersion}'");
         }
-
-        if (ApiVersion.Find(text.Value) is null)
-        {
-            var remedy = ApiVersion.RemedyFor(text.Value, out _);
-            root.Wrong(FindingCodes.WrongChoice, text.Position, $"'{Key}' cannot be '{Suggestion.Shown(text.Value)}'", remedy);
-        }
-
-        return new Located<ApiVersion>(root.Version, text.Position);
     }
 
     private static void Header(MapReader root, string key, string expected)
@@ -166,7 +142,7 @@ internal sealed class ManifestReader
     private ServiceNode? Service(MapReader root, YamlEntry entry)
     {
         var name = root.CheckName(new Located<string>(entry.Key, entry.KeyPosition));
-        var filled = entry.Value is YamlMap map ? RemoveEmpty(map, ManifestKeys.Service.In(root.Version)) : entry.Value;
+        var filled = entry.Value is YamlMap map ? RemoveEmpty(map, ManifestKeys.Service.Keys) : entry.Value;
         var service = root.Open(filled, ManifestKeys.Service);
         if (name is null || service is null)
         {

@@ -17,20 +17,16 @@ public sealed class MapReader
     /// <param name="map">The map.</param>
     /// <param name="keys">The keys that it may have.</param>
     /// <param name="findings">Takes what is wrong.</param>
-    /// <param name="version">The version of the manifest; null if it has only keys of every version.</param>
-    public MapReader(YamlMap map, MapKeys keys, FindingList findings, ApiVersion? version = null)
+    public MapReader(YamlMap map, MapKeys keys, FindingList findings)
     {
-        (Position, _keys, _findings, Version) = (map.Position, keys, findings, version ?? ApiVersion.First);
-        var known = keys.In(Version);
+        Position = map.Position;
+        _keys = keys;
+        _findings = findings;
         foreach (var entry in map.Entries.TakeWhile(_ => !findings.IsFull))
         {
-            if (known.Contains(entry.Key))
+            if (keys.Keys.Contains(entry.Key))
             {
                 _entries.Add(entry.Key, entry);
-            }
-            else if (ApiVersion.All.FirstOrDefault(later => keys.In(later).Contains(entry.Key)) is { } later)
-            {
-                Wrong(FindingCodes.UnknownKey, entry.KeyPosition, $"there is no key '{entry.Key}' here in {Version.Name}", later.RemedyForOlder);
             }
             else
             {
@@ -41,15 +37,12 @@ public sealed class MapReader
                     $"there is no key '{Suggestion.Shown(entry.Key)}' here",
                     entry.Key.StartsWith("//", StringComparison.Ordinal) || entry.Key.StartsWith("/*", StringComparison.Ordinal)
                         ? "start a comment with '#'"
-                        : Suggestion.Among(entry.Key, "the keys are", known));
+                        : Suggestion.Among(entry.Key, "the keys are", keys.Keys));
             }
         }
     }
 
     public Position Position { get; }
-
-    /// <summary>The version of the manifest. Maps inside this one have the same.</summary>
-    public ApiVersion Version { get; }
 
     /// <summary>Whether there was an error in the map so far.</summary>
     public bool IsBroken { get; private set; }
@@ -184,7 +177,7 @@ public sealed class MapReader
     public MapReader? Open(string key, MapKeys keys, bool isRequired = false)
     {
         var map = Map(key, isRequired);
-        return map is null ? null : new MapReader(map, keys, _findings, Version);
+        return map is null ? null : new MapReader(map, keys, _findings);
     }
 
     /// <summary>Opens each map of a list inside this one.</summary>
@@ -204,10 +197,10 @@ public sealed class MapReader
     {
         if (node is YamlMap map)
         {
-            return new MapReader(map, keys, _findings, Version);
+            return new MapReader(map, keys, _findings);
         }
 
-        Wrong(FindingCodes.WrongKind, node.Position, $"this must be a map ({string.Join(", ", keys.In(Version))}), but is {node.Kind}");
+        Wrong(FindingCodes.WrongKind, node.Position, $"this must be a map ({string.Join(", ", keys.Keys)}), but is {node.Kind}");
         return null;
     }
 
@@ -243,7 +236,7 @@ public sealed class MapReader
     };
 
     private string Known(string key) =>
-        _keys.Keys.Contains(key) || _keys.SecondVersion.Contains(key) || _keys.ThirdVersion.Contains(key)
+        _keys.Keys.Contains(key)
             ? key
             : throw new ArgumentException($"The keys of '{_keys.Name}' do not have '{key}'.", nameof(key));
 }

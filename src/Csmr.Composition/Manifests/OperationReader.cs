@@ -41,7 +41,7 @@ internal sealed class OperationReader(FindingList findings)
     public OperationNode? Read(MapReader extension, YamlEntry entry)
     {
         var name = extension.CheckName(new Located<string>(entry.Key, entry.KeyPosition));
-        var operation = extension.Open(entry.Value is YamlMap map ? ManifestReader.RemoveEmpty(map, ManifestKeys.Operation.In(extension.Version)) : entry.Value, ManifestKeys.Operation);
+        var operation = extension.Open(entry.Value is YamlMap map ? ManifestReader.RemoveEmpty(map, ManifestKeys.Operation.Keys) : entry.Value, ManifestKeys.Operation);
         if (name is null || operation is null)
         {
             return null;
@@ -74,7 +74,7 @@ internal sealed class OperationReader(FindingList findings)
 
     private static OperationNode Removed(Located<string> name, MapReader operation)
     {
-        foreach (var key in ManifestKeys.Operation.In(operation.Version).Where(key => key != "remove" && operation.Has(key)))
+        foreach (var key in ManifestKeys.Operation.Keys.Where(key => key != "remove" && operation.Has(key)))
         {
             operation.Wrong(FindingCodes.NotOneStrategy, operation.GetPosition(key), $"'{key}' and 'remove' exclude each other", "keep one of them");
         }
@@ -156,7 +156,7 @@ internal sealed class OperationReader(FindingList findings)
 
         if (entry.Value is YamlMap map)
         {
-            return Full(operation, entry, new MapReader(map, ManifestKeys.Argument, findings, operation.Version));
+            return Full(operation, entry, new MapReader(map, ManifestKeys.Argument, findings));
         }
 
         var parameter = operation.ReadText(entry.Value) is { } text ? ReadParameter(operation, entry.Key, text) : null;
@@ -178,7 +178,7 @@ internal sealed class OperationReader(FindingList findings)
             argument.Wrong(FindingCodes.WrongType, argument.Position, $"argument '{entry.Key}' is a {type}, which has no items", "only lists have items");
         }
 
-        var isDecimal = DecimalArgument.IsNamed(argument, text!.Value);
+        var isDecimal = DecimalArgument.IsNamed(text!.Value);
         var parameter = new ParameterDefinition(entry.Key, type, argument.Text("summary")?.Value ?? "")
         {
             IsOptional = argument.Bool("optional") ?? false,
@@ -263,28 +263,23 @@ internal sealed class OperationReader(FindingList findings)
     private static ParameterDefinition? ReadParameter(MapReader reader, string name, Located<string> text)
     {
         var parameter = ReadType(reader, text) is { } type ? new ParameterDefinition(name, type, "") : null;
-        return parameter is not null && DecimalArgument.IsNamed(reader, text.Value)
+        return parameter is not null && DecimalArgument.IsNamed(text.Value)
             ? DecimalArgument.Declare(parameter, bounds: null)
             : parameter;
     }
 
     private static ValueType? ReadType(MapReader reader, Located<string> text, params string[] further)
     {
-        if (Types.TryGetValue(text.Value, out var type) || DecimalArgument.IsNamed(reader, text.Value))
+        if (Types.TryGetValue(text.Value, out var type) || DecimalArgument.IsNamed(text.Value))
         {
             return type ?? ValueType.Json;
         }
-
-        var later = ApiVersion.FirstWith(Levels.ExactNumbers);
-        string[] newer = reader.Version == later ? [DecimalArgument.TypeName] : [];
 
         reader.Wrong(
             FindingCodes.WrongChoice,
             text.Position,
             $"there is no type '{Suggestion.Shown(text.Value)}'",
-            text.Value == DecimalArgument.TypeName
-                ? later.RemedyForOlder
-                : Suggestion.Among(text.Value, "the types are", [.. Types.Keys, .. newer, .. further]));
+            Suggestion.Among(text.Value, "the types are", [.. Types.Keys, DecimalArgument.TypeName, .. further]));
         return null;
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Json;
-using Csmr.Composition.Manifests;
 
 namespace Csmr.Composition.Plans;
 
@@ -10,7 +9,7 @@ namespace Csmr.Composition.Plans;
 /// <param name="Readers">The exposed operations that read any of its keys. A client may follow the store if it may call one of them.</param>
 public sealed record FollowedStore(string Name, IReadOnlyList<GroupId> Groups, IReadOnlyList<OperationPlan> Readers)
 {
-    /// <summary>Its groups, with the spare ones if <see cref="FollowsMoves"/>.</summary>
+    /// <summary>Its groups, with the spare ones.</summary>
     public required StoreGroups All { get; init; }
 
     /// <summary>
@@ -18,9 +17,6 @@ public sealed record FollowedStore(string Name, IReadOnlyList<GroupId> Groups, I
     /// narrower than its groups. So a client with limited rights needs one operation of each list too.
     /// </summary>
     public IReadOnlyList<IReadOnlyList<OperationPlan>> WholeReads { get; init; } = [];
-
-    /// <summary>Whether its keys can be moved between its groups.</summary>
-    public bool FollowsMoves { get; init; }
 }
 
 /// <summary>A client's request for the next changes of a store.</summary>
@@ -48,7 +44,7 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
             new("store", ValueType.String, "A store that the manifest lists under 'changes'. It can be left out if there is only one.") { IsOptional = true, BytesMax = 64 },
             new ParameterDefinition("prefix", ValueType.String, "The prefix of the keys; any key by default.")
                 { IsOptional = true, BytesMax = 1024 }.AsGuard(),
-            new("after", ValueType.String, "The id of the last event that the client has. Without it, the events begin with all keys. With 'now' (csmr/v3), they begin with the next change.") { IsOptional = true, BytesMax = 16_384 },
+            new("after", ValueType.String, "The id of the last event that the client has. Without it, the events begin with all keys. With 'now', they begin with the next change.") { IsOptional = true, BytesMax = 16_384 },
             new("waitSeconds", ValueType.Long, "How long to wait for an event, within the call's time; 0 by default.") { IsOptional = true, Minimum = 0, Maximum = 60 },
             ProjectionReport.Parameter,
         ],
@@ -83,15 +79,8 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
         if (plan.Followed.Where(store => name is null || store.Name == name).ToArray() is not [var found])
         {
             problem = new ArgumentProblem(name is null ? ArgumentCodes.Missing : ArgumentCodes.InvalidText, "store", plan.Followed.Count == 0
-                ? "no store can be followed. List it in the manifest (apiVersion csmr/v2): 'changes: [NAME]'"
+                ? "no store can be followed. List it in the manifest: 'changes: [NAME]'"
                 : $"argument 'store' must be one of {string.Join(", ", plan.Followed.Select(static store => store.Name))}");
-            return false;
-        }
-
-        if (!found.FollowsMoves && ToText(arguments[2]) == "now")
-        {
-            problem = new(ArgumentCodes.InvalidText, "after",
-                $"'now' is no id, and {ApiVersion.FirstWith(Levels.SpreadsOperations).RemedyForOlder}");
             return false;
         }
 

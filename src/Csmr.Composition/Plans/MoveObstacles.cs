@@ -36,12 +36,6 @@ public static class MoveObstacles
     {
         foreach (var store in plan.Followed.Where(store => store.Groups.Contains(home.Id)))
         {
-            if (!store.FollowsMoves)
-            {
-                return $"clients can follow the changes of group '{home.Id}', and would miss those of keys that are elsewhere. "
-                    + "Take its store out of 'changes' in the manifest first";
-            }
-
             if (FindStranger(store.All, $"followers of '{store.Name}'") is { } reason)
             {
                 return reason;

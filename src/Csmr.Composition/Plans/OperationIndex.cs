@@ -7,7 +7,7 @@ namespace Csmr.Composition.Plans;
 public sealed class OperationIndex(Plan plan)
 {
     private readonly FrozenDictionary<string, OperationPlan> _byName = plan.Operations
-        .SelectMany(operation => GetNames(plan, operation).Select(name => KeyValuePair.Create(name, operation)))
+        .SelectMany(static operation => GetNames(operation).Select(name => KeyValuePair.Create(name, operation)))
         .ToFrozenDictionary(StringComparer.Ordinal);
 
     private readonly FrozenDictionary<(string Service, string Name), OperationPlan> _byService =
@@ -17,13 +17,10 @@ public sealed class OperationIndex(Plan plan)
     public Plan Plan { get; } = plan;
 
     /// <summary>Returns the names that find an operation without a separate service.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="operation">One of its operations.</param>
+    /// <param name="operation">The operation.</param>
     /// <returns>The names.</returns>
-    public static IEnumerable<string> GetNames(Plan plan, OperationPlan operation) =>
-        plan.ApiVersion.Has(Levels.ServicesShareNames) && !operation.NeedsService
-            ? [operation.Name, operation.FullName]
-            : [operation.UniqueName];
+    public static IEnumerable<string> GetNames(OperationPlan operation) =>
+        operation.NeedsService ? [operation.FullName] : [operation.Name, operation.FullName];
 
     /// <summary>Finds an operation. <see cref="UnknownOperations"/> explains why there is none.</summary>
     /// <param name="name">Its name. Without a service, it may be <c>service.operation</c>.</param>

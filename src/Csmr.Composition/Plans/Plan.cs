@@ -35,9 +35,6 @@ public sealed record Plan
     /// <summary>The manifest's version number, which its author chooses.</summary>
     public required long Version { get; init; }
 
-    /// <summary>The version of the manifest's format.</summary>
-    public ApiVersion ApiVersion { get; init; } = ApiVersion.First;
-
     /// <summary>The nodes (names of silos) with replicas.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
@@ -47,7 +44,7 @@ public sealed record Plan
     /// <summary>The operations that clients can call, including removed ones, sorted by name and service.</summary>
     public required IReadOnlyList<OperationPlan> Operations { get; init; }
 
-    /// <summary>Whether clients may send operations of their own making (<c>POST /v1/transactions</c>). Since <c>csmr/v2</c>, unless the manifest says <c>transactions: false</c>.</summary>
+    /// <summary>Whether clients may send operations of their own making (<c>POST /v1/transactions</c>).</summary>
     public bool AllowsTransactions { get; init; }
 
     /// <summary>The stores whose changes clients can follow.</summary>
@@ -130,12 +127,8 @@ public sealed record GroupPlan
     /// <summary>The type of its state machine.</summary>
     public required IStateMachineType Machine { get; init; }
 
-    /// <summary>The machine's definition in the manifest's version, without newer parts. Replicas use <see cref="Machine"/>, which contains all parts.</summary>
-    public MachineDefinition Definition
-    {
-        get => field ?? Machine.Definition;
-        init;
-    }
+    /// <summary>The machine's definition.</summary>
+    public MachineDefinition Definition => Machine.Definition;
 
     /// <summary>The id of the build of a user's machine in this process; null if the host keeps no builds of it.</summary>
     public string? Build { get; init; }
@@ -271,9 +264,6 @@ public sealed record OperationPlan
     /// <summary>The steps, in the plan's order.</summary>
     public required IReadOnlyList<StepPlan> Steps { get; init; }
 
-    /// <summary>The version of the manifest that exposes it.</summary>
-    public ApiVersion ApiVersion { get; init; } = ApiVersion.First;
-
     /// <summary>The level that its groups need for the expressions and marks of its steps. Computed with the plan.</summary>
     public int Level { get; init; } = Levels.First;
 
@@ -301,7 +291,7 @@ public sealed record OperationPlan
 
     /// <summary>Returns the operation for a level. Until an upgrade is finished, groups cannot read the checks of steps.</summary>
     public OperationPlan AsOf(int level) => level < Levels.HoldsRules && Level >= Levels.HoldsRules
-        ? (this with { Steps = [.. Steps.Select(static step => step with { Checks = [] })] }).ExposeIn(ApiVersion)
+        ? (this with { Steps = [.. Steps.Select(static step => step with { Checks = [] })] }).Expose()
         : this;
 
     /// <summary>Whether its steps were made for a method in C#.</summary>
@@ -311,9 +301,8 @@ public sealed record OperationPlan
     internal Compiling.SpreadOperation? Spread { get; init; }
 
     /// <summary>Returns the operation with the members that are computed when it is exposed.</summary>
-    internal OperationPlan ExposeIn(ApiVersion version) => this with
+    internal OperationPlan Expose() => this with
     {
-        ApiVersion = version,
         Level = Math.Max(ProgramLevels.Of(Steps), Parameters.Any(DecimalArgument.IsDeclared) ? Levels.ExactNumbers : Levels.First),
         VersionMax = GroupVersion.FindHighest(this),
         Versions = GroupVersion.ForAllCalls(this),

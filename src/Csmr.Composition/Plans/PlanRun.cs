@@ -113,12 +113,11 @@ public sealed class PlanRun : IEvaluationScope
         }
     }
 
-    /// <summary>Whether a refusal rolls back steps of this call. Its groups need <see cref="Levels.TakesStepsBack"/>.</summary>
+    /// <summary>Whether a refusal rolls back steps of this call.</summary>
     public bool IsUndoable => _plan.RollsStepsBack && Call.Program.IsUndoable;
 
     /// <summary>The level that the groups of this call need.</summary>
-    public int Level => !IsUndoable ? _plan.Level
-        : Math.Max(Math.Max(_plan.Level, Levels.TakesStepsBack), Call.IsMarked ? Call.Program.Level : Levels.First);
+    public int Level => _plan.Level;
 
     /// <summary>
     /// The machine versions that this call needs, if they are higher than the first one. A group with an older version would answer with a fault. For operations without newer parts, this

@@ -38,8 +38,8 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
     };
 
     /// <summary>
-    /// Reduces the <c>when</c> of a step. If levels disagree on a comparison in it, the step's group decides. A gateway of level 8 may have
-    /// sent an earlier try to other groups, and the retry must reach one of those.
+    /// Reduces the <c>when</c> of a step. If levels disagree on a comparison in it, the step's group decides. Released gateways do the
+    /// same, and a retry must be the same request at each of them.
     /// </summary>
     public Expression ReduceWhen(Expression condition, OperationPlan plan)
     {

@@ -82,13 +82,14 @@ internal sealed class CsmrConfigurationProvider(ICsmrCaller client, bool ownsCli
     private async Task FollowAsync()
     {
         var values = new SortedDictionary<string, JsonElement>(StringComparer.Ordinal);
-        var (isSynced, hasMarks, isWhole) = (false, false, false);
+        var isSynced = false;
+        var isWhole = false;
         var changes =
             client.FollowChangesAsync(prefix, store: options.Service, cancellationToken: _end.Token).GetAsyncEnumerator(_end.Token);
         await using var ending = changes.ConfigureAwait(false);
         while (true)
         {
-            // The changes of one page make one reload. In csmr/v3, a mark says whether they end with a whole call.
+            // The changes of one page make one reload. A mark says whether they end with a whole call.
             var next = changes.MoveNextAsync();
             if (!next.IsCompletedSuccessfully && isWhole)
             {
@@ -99,8 +100,7 @@ internal sealed class CsmrConfigurationProvider(ICsmrCaller client, bool ownsCli
             var change = changes.Current;
             Apply(values, change);
             isSynced = change.Type == StoreChangeType.Synced || (isSynced && change.Type != StoreChangeType.Reset);
-            hasMarks |= change.IsLast;
-            isWhole = isSynced && (change.Type == StoreChangeType.Synced || change.IsLast || !hasMarks);
+            isWhole = isSynced && (change.Type == StoreChangeType.Synced || change.IsLast);
         }
     }
 

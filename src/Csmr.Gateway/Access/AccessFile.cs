@@ -102,7 +102,7 @@ internal sealed class AccessFile
         // An unknown section, such as 'revoked' or 'notes', does not invalidate the others.
         var others = map.Entries.ToLookup(IsUnknownSection);
         var root = new MapReader(SwitchedOffEntries.Without(map with { Entries = [.. others[false]] }, RootKeys, "roles", "principals", "tokens"), RootKeys, _findings);
-        Header(root, "apiVersion", ManifestKeys.ApiVersion);
+        Header(root, "apiVersion", "csmr/v1");
         Header(root, "kind", Kind);
         var (givenRoles, givenPrincipals, givenTokens) = (root.Map("roles"), root.Map("principals"), root.Map("tokens"));
         var isWhole = !_findings.HasError;

@@ -32,7 +32,7 @@ internal sealed class OperationEndpoints(Plan plan, RestOptions options, IInvoke
     private static IEnumerable<Endpoint> Make(
         Plan plan, OperationPlan operation, RestOptions options, IInvoker invoker, ILogger<InvocationEndpoint> log)
     {
-        foreach (var name in OperationIndex.GetNames(plan, operation))
+        foreach (var name in OperationIndex.GetNames(operation))
         {
             var service = operation.NeedsService ? operation.Service : null;
             yield return Make($"/v1/{name}", operation, Handler(operation, service, options, invoker, log));

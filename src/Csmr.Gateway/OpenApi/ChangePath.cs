@@ -16,7 +16,7 @@ internal static class ChangePath
     private const string Id = "AZ2Nvv8EAQAHALDo3JqqNA";
 
     private const string Events = "A new client gets `reset`, a `put` for each key, and `synced`. Then it gets each `put`, `delete` and `expire`, in the order of each group. "
-        + "After each `reset`, the client must forget its keys. In `csmr/v3`, the last change of a log entry has `isLast`.";
+        + "After each `reset`, the client must forget its keys. The last change of a log entry has `isLast`.";
 
     public static void AddTo(OpenApiDocument document, Plan plan)
     {

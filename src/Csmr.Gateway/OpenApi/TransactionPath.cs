@@ -29,13 +29,7 @@ internal static class TransactionPath
         var called = Array.Find(offered, static operation => operation.Access == OperationAccess.Update && ReferenceEquals(operation.Fields[0].Type, ValueType.Bool)) ?? offered[0];
         var entry = TransactionCompiler.Entry;
         var schemas = document.Components!.Schemas!;
-        var step = CreateStep(plan);
-        if (plan.ApiVersion.Has(Levels.StepsNameRefusals))
-        {
-            step.Properties!["refuseAs"] = Schemas.Nullable(Text("The code that you get if this step is refused."));
-        }
-
-        schemas[Step] = step;
+        schemas[Step] = CreateStep();
         schemas[Request] = CreateRequest(document);
         schemas[Answer] = SharedParts.WithSteps(document, Schemas.ForAnswer("transactions", entry.Fields));
         var responses = new SortedDictionary<string, IOpenApiResponse>(StringComparer.Ordinal)
@@ -85,7 +79,7 @@ internal static class TransactionPath
         return schema;
     }
 
-    private static OpenApiSchema CreateStep(Plan plan) => new()
+    private static OpenApiSchema CreateStep() => new()
     {
         Type = JsonSchemaType.Object,
         Description = "A step of a transaction.",
@@ -94,7 +88,7 @@ internal static class TransactionPath
         Properties = new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal)
         {
             ["id"] = Schemas.Nullable(Text("The step's name in expressions and in the result. By default, it is the operation's name.")),
-            ["call"] = Text(plan.ApiVersion.Has(Levels.ServicesShareNames) ? "The operation, or `service.operation`." : "The operation."),
+            ["call"] = Text("The operation, or `service.operation`."),
             ["with"] = Schemas.Nullable(new OpenApiSchema
             {
                 Type = JsonSchemaType.Object,
@@ -103,6 +97,7 @@ internal static class TransactionPath
             ["when"] = Schemas.Nullable(new OpenApiSchema { Description = "The step is skipped unless this condition is true." }),
             ["require"] = Schemas.Nullable(new OpenApiSchema { Description = "The transaction is refused unless this condition is true when the step has ended." }),
             ["onRefusal"] = Schemas.Nullable(Text("With `continue`, a refusal of this step does not end the transaction.")),
+            ["refuseAs"] = Schemas.Nullable(Text("The code that you get if this step is refused.")),
         },
     };
 

@@ -53,7 +53,7 @@ internal sealed record GroupProperties(string Machine, string Durability, Dictio
         }
 
         var changes = now.Settings.Except(Settings).Select(static setting => $"{setting.Key}={setting.Value}");
-        return $"{Restore}, and change each queue while the cluster runs (with apiVersion csmr/v3): "
+        return $"{Restore}, and change each queue while the cluster runs: "
             + $"csmr call configure-queue queue=NAME {string.Join(' ', changes)}";
     }
 }

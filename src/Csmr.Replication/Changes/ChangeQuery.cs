@@ -11,7 +11,7 @@ public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, 
 {
     public const int LimitMax = 1000;
 
-    /// <summary>Null if the follower wants only the group's own keys, which must all be there.</summary>
+    /// <summary>Null from a gateway of the previous release that wants only the group's own keys, which must all be there.</summary>
     public MovesQuery? Moves { get; init; }
 
     /// <summary>A watch names its keys by an invocation. Every group knows this one, and its footprint is the whole state.</summary>

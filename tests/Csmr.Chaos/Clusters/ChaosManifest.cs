@@ -15,25 +15,25 @@ public static class ChaosManifest
     /// <summary>The groups that the atomic operations reach.</summary>
     public static readonly IReadOnlyList<string> AtomicGroups = [.. BankGroups, "ledger", "guards"];
 
-    /// <summary>The text of a manifest whose atomic operations roll back their steps if one of them is refused.</summary>
+    /// <summary>The text for upgrades. Gateways of the previous release give this header another meaning than today's gateways.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
-    public static string TextThatRollsBack(IReadOnlyList<string> nodes) => Text(nodes).Replace("csmr/v1", "csmr/v2", StringComparison.Ordinal);
+    public static string TextWithEarlierHeader(IReadOnlyList<string> nodes) =>
+        Text(nodes).Replace("csmr/v3", "csmr/v2", StringComparison.Ordinal);
 
-    /// <summary>The same with lanes: for both logs that composed operations append to, and for a store with a witness.</summary>
+    /// <summary>The text with lanes: for both logs that composed operations append to, and for a store with a witness.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
     public static string TextWithLanes(IReadOnlyList<string> nodes) => Text(nodes)
-        .Replace("csmr/v1", "csmr/v3", StringComparison.Ordinal)
         .Replace("audit: {", "audit: {lanes: 3, ", StringComparison.Ordinal)
         .Replace("ledger: {", "ledger: {lanes: 3, ", StringComparison.Ordinal)
         .Replace("late: {", "late: {lanes: 2, ", StringComparison.Ordinal);
 
-    /// <summary>The text of the manifest, which every release understands.</summary>
+    /// <summary>The text of the manifest.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
     public static string Text(IReadOnlyList<string> nodes)
     {
         ArgumentNullException.ThrowIfNull(nodes);
         return $$$$"""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: {{{{Name}}}}, version: 1}
             nodes: [{{{{string.Join(", ", nodes)}}}}]

@@ -34,11 +34,9 @@ public sealed class ChaosRun
 
     private async Task<RunReport> RunAsync()
     {
-        // A cluster that begins with a release has a manifest that the release understands.
-        var rollsBack = _options.Release is not { Level: < Levels.TakesStepsBack };
         var clusterOptions = new ServerClusterOptions
         {
-            Manifest = rollsBack ? ChaosManifest.TextThatRollsBack : ChaosManifest.Text,
+            Manifest = _options.Release is null ? ChaosManifest.Text : ChaosManifest.TextWithEarlierHeader,
             Replicas = _options.Replicas,
             UsesSeeds = _options.UsesSeeds,
             IsKept = _options.IsKept,
@@ -62,7 +60,7 @@ public sealed class ChaosRun
         await using var released = await StartReleasedAsync(cluster);
         var loadOptions = _options.Load with
         {
-            HasClosedAccount = rollsBack,
+            HasClosedAccount = true,
             IsThin = () => _options.IsBrief && (!_isFaultNear || cluster.Members.Any(static member => member.IsStarting)),
         };
         await using var load = await MixedLoad.StartAsync(cluster, loadOptions, _options.Seed, released?.Callers);

@@ -10,9 +10,10 @@ namespace Csmr.Cluster.Tests.Atomic;
 public sealed class CompositeLanguageTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: language, version: 1}
+        defaults: {onRefusal: keep}
         nodes: [n1, n2, n3]
         services:
           one: {machine: kv}

@@ -14,20 +14,18 @@ public sealed class FailingStepTests
     private const string Throw = """{"id": "own", "call": "echo", "with": {"answer": "throw"}""";
 
     [Theory]
-    [InlineData("v3", Put + "," + Throw + "}", "1")]
-    [InlineData("v3", Throw + "}," + Put, "1")]
-    [InlineData("v3", Put + "," + Throw + """, "onRefusal": "continue"}""", "1")]
-    [InlineData("v2", Put + "," + Throw + "}", "2")]
-    [InlineData("v2", Throw + "}," + Put, "2")]
-    public void Transaction_WithAStepThatThrows_IsRolledBackFromTheThirdVersionOn(string version, string steps, string stored)
+    [InlineData(Put + "," + Throw + "}")]
+    [InlineData(Throw + "}," + Put)]
+    [InlineData(Put + "," + Throw + """, "onRefusal": "continue"}""")]
+    public void Transaction_WithAStepThatThrows_IsRolledBack(string steps)
     {
-        var gateway = Start(version);
+        var gateway = Start();
 
         var reply = Call(gateway, "$transaction", $$"""{"steps": [{{steps}}]}""");
 
-        Assert.Equal((CallStatus.Fault, version == "v3" ? Certainty.NotDone : Certainty.Done), (reply.Status, reply.Certainty));
-        Assert.Equal(version == "v3", reply.Message.StartsWith("Step 'own' failed: ", StringComparison.Ordinal));
-        Assert.Equal(stored, Read(gateway));
+        Assert.Equal((CallStatus.Fault, Certainty.NotDone), (reply.Status, reply.Certainty));
+        Assert.StartsWith("Step 'own' failed: ", reply.Message, StringComparison.Ordinal);
+        Assert.Equal("1", Read(gateway));
     }
 
     [Theory]
@@ -40,7 +38,7 @@ public sealed class FailingStepTests
     [InlineData("[5]", "step.invalid-argument", "1")]
     public void Operation_ThatUsesAMemberOfTheResult_DoesAllOrNothing(string answer, string code, string stored)
     {
-        var gateway = Start("v3");
+        var gateway = Start();
 
         var reply = Call(gateway, "copy", $$"""{"answer": {{answer}} }""");
 
@@ -57,9 +55,10 @@ public sealed class FailingStepTests
         return gateway.Execute(request, ref tries, out _);
     }
 
-    private static MemoryGateway Start(string version)
+    private static MemoryGateway Start()
     {
-        var manifest = $"apiVersion: csmr/{version}\n" + """
+        var manifest = """
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: failing}
             services: {store: {machine: kv}, own: {machine: echo}}

@@ -13,7 +13,7 @@ namespace Csmr.Cluster.Tests.Atomic;
 public sealed class NotRolledBackTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: stubborn, version: 1}
         nodes: [n1, n2, n3]

@@ -1,5 +1,6 @@
 using System.Text;
 using Csmr.Client;
+using Csmr.Client.InMemory;
 using Csmr.Cluster.Tests.Gateway;
 
 namespace Csmr.Cluster.Tests.Atomic;
@@ -8,7 +9,7 @@ namespace Csmr.Cluster.Tests.Atomic;
 public sealed class UndoneCallTests
 {
     internal const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: undone, version: 1}
         nodes: [n1, n2, n3]
@@ -66,6 +67,23 @@ public sealed class UndoneCallTests
         var done = await cluster.CallAsync("transfer", """{"from": "anna", "to": "carl", "amount": 300}""");
         Assert.True(done.Status == CallStatus.Done, done.Message);
         Assert.Contains("\"result\":700", Text(await cluster.CallAsync("get", """{"key": "anna"}""")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("csmr/v1")]
+    [InlineData("csmr/v2")]
+    [InlineData("csmr/v3")]
+    public async Task RefusedTransfer_IsRolledBack_WithEachHeader(string header)
+    {
+        var cluster = InMemoryCluster.FromText(Manifest.Replace("csmr/v3", header, StringComparison.Ordinal));
+        await cluster.InvokeAsync("put", new { key = "anna", value = 1000 });
+        await cluster.InvokeAsync("put-other", new { key = "ben", value = "a text" });
+
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(
+            () => cluster.InvokeAsync("transfer", new { from = "anna", to = "ben", amount = 300 }));
+
+        Assert.Equal("kv.not-an-integer", refusal.Code);
+        Assert.Equal(1000, (await cluster.InvokeAsync("get", new { key = "anna" })).Result.GetInt64());
     }
 
     [Fact]

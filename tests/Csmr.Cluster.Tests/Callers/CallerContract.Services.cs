@@ -2,7 +2,7 @@ using Csmr.Client;
 
 namespace Csmr.Cluster.Tests.Callers;
 
-/// <content>The operations of <c>csmr/v2</c>.</content>
+/// <content>Further operations of the services.</content>
 public abstract partial class CallerContract
 {
     [Fact]
@@ -103,7 +103,9 @@ public abstract partial class CallerContract
         }
 
         Assert.Equal(new string('€', 1_024), Assert.Single(await Jobs.ListDeadAsync(queue, cancellationToken: Stop)).Reason);
+        Assert.Equal("dead", (await result)!.State);
         Assert.Equal(1, await Jobs.RedriveAllAsync(queue, cancellationToken: Stop));
+        result = Jobs.GetResultAsync(queue, job, Patient, Stop);
         Assert.False(await Jobs.RedriveAsync(queue, job, cancellationToken: Stop));
         Assert.True(await Jobs.CompleteWithResultAsync(queue, (await Jobs.TakeAsync(queue, cancellationToken: Stop))!, "sent", cancellationToken: Stop));
         Assert.Equal("sent", (await result)!.As<string>());

@@ -9,7 +9,7 @@ public abstract partial class CallerContract(string own)
 {
     /// <summary>All shipped machines with leases, and an operation over two groups.</summary>
     internal const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: shop, version: 1}
         defaults: {f: 0, durability: memory}

@@ -9,7 +9,7 @@ namespace Csmr.Cluster.Tests.Calls;
 public sealed class EndedKeyTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: codes, version: 1}
         nodes: [n1, n2, n3]

@@ -8,7 +8,7 @@ namespace Csmr.Cluster.Tests.Calls;
 public sealed class ExplainTests(ExplainTests.Host fixture) : IClassFixture<ExplainTests.Host>
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: explained}
         services:

@@ -14,7 +14,7 @@ public sealed class GatewayTimeTests : IDisposable
 
     private readonly ClockedGateway _gateway = new(
         """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: timed}
         defaults: {f: 0}

@@ -13,7 +13,7 @@ public sealed class StoredNothingTests
     private const int ShortMs = 1_000;
 
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: nothing, version: 1}
         nodes: [n1, n2, n3]
@@ -64,7 +64,9 @@ public sealed class StoredNothingTests
         await DoneAsync("acquire", """{"key": "held", "owner": "anna"}""");
         Assert.StartsWith("""{"result":[{"key":"k","value":true,""", await FoundAsync("list", "{}"), StringComparison.Ordinal);
         Assert.StartsWith("""{"result":true,"owner":"anna",""", await FoundAsync("query", """{"key": "held"}"""), StringComparison.Ordinal);
-        Assert.Equal("""{"result":0,"taken":0,"delayed":0,"dead":0}""", await FoundAsync("stats", """{"queue": "q"}"""));
+        Assert.Equal(
+            """{"result":0,"taken":0,"delayed":0,"dead":0,"dropped":0,"oldestAtMs":null,"takenMax":null,"takesPerSecond":null}""",
+            await FoundAsync("stats", """{"queue": "q"}"""));
 
         // These say that there is nothing, whatever the form of their answers.
         await DoneAsync("acquire", """{"key": "primary", "owner": "anna"}""");

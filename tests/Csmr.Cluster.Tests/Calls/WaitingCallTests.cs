@@ -18,7 +18,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     private const int LongMs = 60_000;
 
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: waiting, version: 1}
         nodes: [n1, n2, n3]

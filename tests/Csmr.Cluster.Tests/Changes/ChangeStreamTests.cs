@@ -11,12 +11,13 @@ namespace Csmr.Cluster.Tests.Changes;
 public sealed class ChangeStreamTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: followed}
         services:
           early: {machine: kv}
           late: {machine: kv}
+          spare: {machine: kv}
           locks: {machine: lock}
         compose:
           store: {partition: {ranges: [{to: n, service: early}, {from: n, service: late}]}}
@@ -69,8 +70,8 @@ public sealed class ChangeStreamTests
             Assert.Contains(hint, await refused.Content.ReadAsStringAsync(Stop), StringComparison.Ordinal);
         }
 
-        var move = await sample.CallAsync("groups/early/moves", """{"into": "late"}""", HttpStatusCode.Conflict);
-        Assert.Contains("clients can follow", move.GetProperty("detail").GetString(), StringComparison.OrdinalIgnoreCase);
+        var move = await sample.CallAsync("groups/early/moves", """{"into": "spare"}""", HttpStatusCode.Conflict);
+        Assert.Contains("followers of 'store' would miss keys", move.GetProperty("detail").GetString(), StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]

@@ -32,7 +32,8 @@ internal sealed class EventStream : IAsyncDisposable
         }
 
         LastId = _events.Current.EventId;
-        return string.Join(' ', JsonElement.Parse(_events.Current.Data).EnumerateObject().Where(static member => member.Name != "version").Select(static member => member.Value.ToString()));
+        var shown = JsonElement.Parse(_events.Current.Data).EnumerateObject().Where(static one => one.Name is not ("version" or "isLast"));
+        return string.Join(' ', shown.Select(static member => member.Value.ToString()));
     }
 
     public async Task ExpectAsync(params IEnumerable<string> events)

@@ -11,7 +11,7 @@ namespace Csmr.Cluster.Tests.Changes;
 public sealed class NewFollowerTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: followed}
         defaults: {f: 0, durability: memory}

@@ -17,7 +17,7 @@ namespace Csmr.Cluster.Tests.Changes;
 public sealed class SlowFollowerTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: followed}
         defaults: {f: 0, durability: memory}

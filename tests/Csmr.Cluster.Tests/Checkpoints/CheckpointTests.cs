@@ -14,7 +14,7 @@ namespace Csmr.Cluster.Tests.Checkpoints;
 public sealed class CheckpointTests
 {
     private const string TwoPartitions = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: restored}
         services:
@@ -261,7 +261,7 @@ public sealed class CheckpointTests
     }
 
     private static Plan Spread(int groups) => SamplePlan.OfText($$$"""
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: spread}
         services:

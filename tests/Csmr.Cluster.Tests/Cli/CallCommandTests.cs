@@ -46,7 +46,10 @@ public sealed class CallCommandTests(CallCommandTests.Sample sample) : IClassFix
         var (code, output, error) = await RunAsync("transaction", "put", "key=kept", "value=2", "and", "delete", "key=missing");
 
         Assert.Equal((ExitCode.Bad, ""), (code, output));
-        Assert.Equal("csmr: Refused: Step 'delete' does not meet its condition $delete.ok.\n", error);
+        Assert.Equal(
+            "csmr: Refused: Step 'delete' does not meet its condition $delete.ok. "
+            + "Step 'delete' answered {\"result\":false,\"version\":null}.\n",
+            error);
         Assert.Equal("1\n", await DoneAsync("get", "kept"));
         Assert.StartsWith("put     {\"result\":true,", await DoneAsync("transaction", "--allow-no", "put", "key=kept", "value=$in.x", "and", "delete", "key=missing"), StringComparison.Ordinal);
         Assert.Equal("$in.x\n", await DoneAsync("get", "kept"));
@@ -65,8 +68,8 @@ public sealed class CallCommandTests(CallCommandTests.Sample sample) : IClassFix
     public async Task Operations_AndTheirArguments_AreProposed()
     {
         Assert.Equal("put\tSets the value of a key and appends an entry to the audit log.\n", (await RunAsync("complete", $"csmr call --url {sample.Url} pu")).Output);
-        Assert.Equal(["key=", "ttlSeconds=", "value="], (await RunAsync("complete", $"csmr call --url {sample.Url} put ")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t')[0]));
-        Assert.Contains("  put(key, value, ttlSeconds?)  ", await DoneAsync("operations"), StringComparison.Ordinal);
+        Assert.Equal(["keepTtl=", "key=", "ttlSeconds=", "value="], (await RunAsync("complete", $"csmr call --url {sample.Url} put ")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t')[0]));
+        Assert.Contains("  put(key, value, ttlSeconds?, keepTtl?)  ", await DoneAsync("operations"), StringComparison.Ordinal);
     }
 
     private async Task<string> DoneAsync(params string[] command)

@@ -9,7 +9,7 @@ namespace Csmr.Cluster.Tests.Client;
 public sealed class ClientDrainTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: draining, version: 1}
         nodes: [n1]

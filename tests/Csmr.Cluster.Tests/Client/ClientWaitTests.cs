@@ -11,7 +11,7 @@ namespace Csmr.Cluster.Tests.Client;
 public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixture<ClientWaitTests.Shared>
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: jobs, version: 1}
         services: {jobs: {machine: queue}}
@@ -88,7 +88,7 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         proxy.Script.Enqueue(request =>
         {
             isGivenBack.SetResult(request);
-            return Task.FromResult(Answer("""{"result":true,"isDead":true}"""));
+            return Task.FromResult(Answer("""{"result":true,"isDead":false}"""));
         });
         using var tired = new CancellationTokenSource();
         var jobs = (isSession ? (ICsmrCaller)client.NewSession() : client).Service<IJobQueue>();
@@ -103,7 +103,7 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         Assert.Equal(("q", 3, 9), (arguments.GetProperty("queue").GetString(), arguments.GetProperty("job").GetInt32(), arguments.GetProperty("token").GetInt32()));
 
         // Nobody has seen it: it must not be dead for that.
-        await Until.TrueAsync(() => Task.FromResult(proxy.Requests.Last().Operation == "redrive"), "it is ready again");
+        Assert.False(arguments.GetProperty("countAttempt").GetBoolean());
     }
 
     /// <summary>One cluster for the tests that leave it as it is.</summary>

@@ -11,7 +11,7 @@ namespace Csmr.Cluster.Tests.Client;
 public sealed class ClosingClientTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: closing, version: 1}
         services: {locks: {machine: lock}, jobs: {machine: queue}, instances: {machine: registry}}

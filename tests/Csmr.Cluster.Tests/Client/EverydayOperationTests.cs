@@ -14,8 +14,6 @@ public sealed class EverydayOperationTests : ClockedCluster
 
     private static readonly Visit Monday = new(DayOfWeek.Monday);
 
-    public EverydayOperationTests() => Cluster = InMemoryCluster.FromText(Manifest.Replace("csmr/v2", "csmr/v3"), Time);
-
     [Fact]
     public async Task Sum_KeepsItsBounds_AndItsEnd()
     {

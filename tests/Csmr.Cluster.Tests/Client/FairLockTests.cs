@@ -11,7 +11,7 @@ public sealed class FairLockTests
     public async Task Clients_GetTheLockInTheOrderOfTheirClaims_AlsoAfterAFailover()
     {
         var stop = TestContext.Current.CancellationToken;
-        await using var sample = await RunningSample.StartForFailoverAsync(SamplePlan.OfText("{apiVersion: csmr/v2, kind: Composition, metadata: {name: fair}, services: {locks: {machine: lock}}, expose: [locks]}"));
+        await using var sample = await RunningSample.StartForFailoverAsync(SamplePlan.OfText("{apiVersion: csmr/v3, kind: Composition, metadata: {name: fair}, services: {locks: {machine: lock}}, expose: [locks]}"));
         await sample.Cluster.UntilUpgradeAsync(static status => status.IsFinished);
         await using var client = sample.NewClient();
         var (locks, order, turns) = (client.Service<ILockService>(), new List<int>(), new List<Task>());

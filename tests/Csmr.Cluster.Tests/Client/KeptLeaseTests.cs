@@ -8,7 +8,7 @@ namespace Csmr.Cluster.Tests.Client;
 public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture<KeptLeaseTests.Shared>
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: locks, version: 1}
         services: {locks: {machine: lock}, instances: {machine: registry}}

@@ -10,7 +10,7 @@ namespace Csmr.Cluster.Tests.Members;
 public sealed class RefusalTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: refusals}
         nodes: [n1, n2, n3]

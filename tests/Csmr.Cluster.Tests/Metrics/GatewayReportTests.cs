@@ -11,7 +11,7 @@ namespace Csmr.Cluster.Tests.Metrics;
 public sealed class GatewayReportTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: shop}
         services: {jobs: {machine: queue}, store: {machine: kv}}

@@ -263,7 +263,7 @@ public sealed class MoveTests
     private static Plan TwoStores => SamplePlan.OfText(Manifest("get, put"));
 
     private static string Manifest(string ofSpare) => $$"""
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: stores, version: 1}
         nodes: [n1, n2, n3]

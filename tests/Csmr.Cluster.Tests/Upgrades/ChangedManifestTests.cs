@@ -15,7 +15,7 @@ public sealed class ChangedManifestTests : IDisposable
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("csmr-changed-");
 
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: changed}
         nodes: [n1, n2, n3]
@@ -121,7 +121,7 @@ public sealed class ChangedManifestTests : IDisposable
     public async Task PartitionsOfAServiceInMemory_MayChangeWhereNobodyRuns()
     {
         const string InMemory = """
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: changed}
             nodes: [n1, n2, n3]
@@ -138,7 +138,7 @@ public sealed class ChangedManifestTests : IDisposable
     public void LogThatSomePartitionsShare_HasNoKeys()
     {
         var plan = SamplePlan.OfText("""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: shared}
             services: {one: {machine: kv}, two: {machine: kv}, events: {machine: log}}
@@ -163,7 +163,7 @@ public sealed class ChangedManifestTests : IDisposable
     {
         await KeepAsync(Plans.Store());
         var another = SamplePlan.OfText("""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: another}
             services: {events: {machine: kv}}

@@ -15,7 +15,7 @@ namespace Csmr.Cluster.Tests.Upgrades;
 public sealed class RenamedServiceTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: renamed}
         nodes: [n1, n2, n3]

@@ -35,7 +35,10 @@ public sealed class TransactionTests
 
         var problem = await sample.CallAsync("transactions", Locks, HttpStatusCode.Conflict);
         Assert.Equal(("step.not-met", "not-done"), (problem.GetProperty("code").GetString(), problem.GetProperty("outcome").GetString()));
-        Assert.Equal("Step 'b' does not meet its condition $b.ok.", problem.GetProperty("detail").GetString());
+        Assert.StartsWith(
+            "Step 'b' does not meet its condition $b.ok. Step 'b' answered {\"result\":false,",
+            problem.GetProperty("detail").GetString(),
+            StringComparison.Ordinal);
         Assert.True((await sample.DoneAsync("acquire", """{"key":"door","owner":"third"}""")).GetProperty("result").GetBoolean());
 
         // It waits until both are free.

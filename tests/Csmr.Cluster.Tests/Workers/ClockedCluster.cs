@@ -8,7 +8,7 @@ namespace Csmr.Cluster.Tests.Workers;
 public abstract class ClockedCluster
 {
     protected const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: work, version: 1}
         services:
@@ -52,7 +52,7 @@ public abstract class ClockedCluster
         what);
 
     protected Task UntilJobsAsync(long ready = 0, long taken = 0, long delayed = 0, long dead = 0) => Until.TrueAsync(
-        async () => await Jobs.GetStatsAsync("mail") == new QueueStats(ready, taken, delayed, dead, 0),
+        async () => await Jobs.GetStatsAsync("mail") with { OldestAt = null } == new QueueStats(ready, taken, delayed, dead, 0),
         "the queue has the expected jobs",
         async () => $"{await Jobs.GetStatsAsync("mail")}");
 }

@@ -9,8 +9,6 @@ namespace Csmr.Cluster.Tests.Workers;
 /// <summary>Clients and workers meet a queue with settings of its own.</summary>
 public sealed class ConfiguredQueueTests : ClockedCluster
 {
-    public ConfiguredQueueTests() => Cluster = InMemoryCluster.FromText(Manifest.Replace("/v2", "/v3", StringComparison.Ordinal), Time);
-
     [Theory]
     [InlineData("settings: {attemptsMax: 10}", "csmr call configure-queue queue=NAME attemptsMax=10")]
     [InlineData("durability: memory", "copy the data into it")]

@@ -192,12 +192,11 @@ public sealed class WorkerTests : ClockedCluster
     }
 
     [Theory]
-    [InlineData("csmr/v2", false)]
-    [InlineData("csmr/v2", true)]
-    [InlineData("csmr/v1", false)]
-    public async Task Stop_WhoseTimeIsOver_GivesTheJobBack_AlsoInItsLastAttempt(string version, bool ignoresToken)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stop_WhoseTimeIsOver_GivesTheJobBack_AlsoInItsLastAttempt(bool ignoresToken)
     {
-        Cluster = QueueAlone(version);
+        Cluster = QueueAlone();
         await Jobs.EnqueueAsync("mail", 1);
         await using var application = await WorkAsync((_, token) => ignoresToken ? _go.Task : WaitForEverAsync(token));
         await Until.TrueAsync(() => !_seen.IsEmpty, "the handler runs");
@@ -207,18 +206,9 @@ public sealed class WorkerTests : ClockedCluster
     }
 
     [Fact]
-    public async Task Failure_InAQueueOfTheFirstVersion_IsReportedWithoutItsReason()
-    {
-        Cluster = QueueAlone("csmr/v1");
-        await Jobs.EnqueueAsync("mail", 1);
-        await using var application = await WorkAsync(static (_, _) => throw new IOException());
-        await UntilJobsAsync(dead: 1);
-    }
-
-    [Fact]
     public async Task Service_WithoutExtend_IsReported_BeforeAJobIsTaken()
     {
-        Cluster = QueueAlone("csmr/v2", "compose: {api: {add: [{from: jobs, rename: {extend: more}}]}}\nexpose: [api]");
+        Cluster = QueueAlone("compose: {api: {add: [{from: jobs, rename: {extend: more}}]}}\nexpose: [api]");
         await Jobs.EnqueueAsync("mail", 1);
         await using var wrong = await WorkAsync(static (_, _) => Task.CompletedTask, static options => options.Service = "api");
         await Until.TrueAsync(() => wrong.HasLogged("no service 'api' with an operation 'extend'"), "the error is logged");
@@ -272,8 +262,8 @@ public sealed class WorkerTests : ClockedCluster
             Assert.Throws<ArgumentException>(() => new ServiceCollection().AddCsmrWorker<int, ScopedHandler>("mail", configure)).Message;
     }
 
-    private InMemoryCluster QueueAlone(string version, string exposed = "expose: [jobs]") => InMemoryCluster.FromText(
-        $"apiVersion: {version}\nkind: Composition\nmetadata: {{name: alone, version: 1}}\n"
+    private InMemoryCluster QueueAlone(string exposed = "expose: [jobs]") => InMemoryCluster.FromText(
+        "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: alone, version: 1}\n"
         + $"services: {{jobs: {{machine: queue, settings: {{attemptsMax: 1}}}}}}\n{exposed}",
         Time);
 

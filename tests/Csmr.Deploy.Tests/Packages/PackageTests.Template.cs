@@ -147,7 +147,7 @@ public sealed partial class PackageTests
             """);
         solution.Write("AppHost/Program.cs", AppHost);
         solution.Write("AppHost/store.yaml", """
-            apiVersion: csmr/v2
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: counters}
             nodes: [n1]

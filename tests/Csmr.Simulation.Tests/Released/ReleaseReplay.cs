@@ -24,10 +24,9 @@ internal sealed class ReleaseReplay
         _latest = new(() => BuildContext.OfRelease(ReleasedFiles.Latest).Compile(path, File.ReadAllText));
         _level = release.Level;
 
-        // A released gateway lacks the operations that csmr/v3 has gained. The walk sends those straight to the replicas.
+        // A released gateway lacks the operations and arguments that came later. The walk sends those straight to the replicas.
         var plan = Build.CompilePlan(path, File.ReadAllText);
-        var released = ReleasedPart.ListNames(_builds[1]);
-        Plan = plan with { Operations = [.. plan.Operations.Where(operation => released.Contains(operation.UniqueName))] };
+        Plan = plan with { Operations = [.. ReleasedPart.ListOperations(plan, _builds[1]).Select(LimitArguments)] };
     }
 
     /// <summary>The path of the composition with operations in C#, messages, an index and workflows.</summary>
@@ -54,4 +53,9 @@ internal sealed class ReleaseReplay
     /// <param name="seed">The seed.</param>
     /// <returns>How it ended.</returns>
     public RunOutcome Run(ulong seed) => new ReplayWalk(Plan, _builds, _latest, _level, Reached).Run(seed);
+
+    private OperationPlan LimitArguments(OperationPlan operation) => operation with
+    {
+        Parameters = [.. operation.Parameters.Select(one => one.AsOf(_level == Levels.First ? MachineDefinition.FirstVersion : _level))],
+    };
 }

@@ -1,17 +1,14 @@
 using System.Reflection;
 using System.Runtime.Loader;
 using System.Text.Json;
-using Csmr.Composition.Manifests;
 using Csmr.Harness;
 using Csmr.TestKit.Released;
 
 namespace Csmr.Simulation.Tests.Released;
 
-/// <summary>A released level never changes. An <c>apiVersion</c> never loses anything, and only the last one gains.</summary>
+/// <summary>A released level never changes. The manifest never loses a key or a choice.</summary>
 public sealed class ReleasedLevelTests
 {
-    public static TheoryData<string> ClosedVersions => [.. ApiVersion.All.Where(static one => !one.IsOpen).Select(static one => one.Name)];
-
     /// <summary>If this fails for a new constant, give it a level above that of the latest release.</summary>
     [Fact]
     public void Levels_UpToTheLatestRelease_HaveItsConstantsAndNoOthers()
@@ -27,32 +24,15 @@ public sealed class ReleasedLevelTests
         Assert.Equal(Levels.Newest, now.Values.Max());
     }
 
-    /// <summary>If this fails, put the change into <c>csmr/v3</c>. Only descriptions may change.</summary>
-    [Theory]
-    [MemberData(nameof(ClosedVersions))]
-    public void Schema_OfAClosedApiVersion_IsTheSame(string version)
-    {
-        var (then, now) = ReadSchemas(version);
-
-        Assert.Null(ToldThen.FindMissing(then, now, "released", "description") ?? ToldThen.FindMissing(now, then, "today", "description"));
-    }
-
     [Fact]
-    public void Schema_OfTheLastApiVersion_KeepsItsKeysAndChoices()
+    public void Schema_KeepsItsKeysAndChoices()
     {
-        var (then, now) = ReadSchemas("csmr/v3");
+        const string Name = "csmr-v3.schema.json";
+        var then = JsonElement.Parse(File.ReadAllText(Path.Combine(ReleasedFiles.Latest.Schemas, Name)));
+        var now = JsonElement.Parse(File.ReadAllText(Repository.At("schemas", Name)));
 
-        Assert.Equal("csmr/v3", Assert.Single(ApiVersion.All, static one => one.IsOpen).Name);
-        Assert.True(ApiVersion.Newest.IsOpen, "There is no version after csmr/v3: add to that one.");
         Assert.Contains("$.definitions.service.properties.lanes", ListNames(then, "$"));
         Assert.Empty(ListNames(then, "$").Except(ListNames(now, "$"), StringComparer.Ordinal));
-    }
-
-    private static (JsonElement Then, JsonElement Now) ReadSchemas(string version)
-    {
-        var name = $"{version.Replace('/', '-')}.schema.json";
-        var then = JsonElement.Parse(File.ReadAllText(Path.Combine(ReleasedFiles.Latest.Schemas, name)));
-        return (then, JsonElement.Parse(File.ReadAllText(Repository.At("schemas", name))));
     }
 
     /// <summary>Lists the paths of the keys that a schema allows, and of the values of its choices.</summary>

@@ -11,8 +11,8 @@ using Csmr.TestKit.Simulation;
 namespace Csmr.Simulation.Tests.Released;
 
 /// <summary>
-/// A manifest that was good for a release is good today, and means the same: explanation, offered operations, and what gateways make of
-/// calls. With <c>csmr/v3</c> it may offer more operations. Only a manifest with a mistake that gave a wrong result is refused or stopped.
+/// A manifest of <c>csmr/v3</c> that was good for the latest release is good today, and means the same: explanation, offered operations,
+/// and what gateways make of calls. It may offer more operations. Only a mistake that gave a wrong result is refused or stopped.
 /// </summary>
 public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 {
@@ -27,31 +27,48 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     /// <summary>The mistakes in the released manifests, each mended by its step of the changelog.</summary>
     private static readonly (string File, string Then, string Now)[] Mended =
     [
-        ("texts.yaml", "plain: yes", "plain: 'yes'"),
-        ("texts.yaml", "number: 007", "number: 7"),
-        ("texts.yaml", "hex: 0x1F", "hex: '0x1F'"),
-        ("change-walk.yaml", "amount: 1}}\n        return: {ok: true}", "amount: 1}}\n        return: {ok: true, amount: $in.amount}"),
-        ("expressions.yaml", "[$all.version, 0]}}}", "[$all.version, 0]}}, onRefusal: continue}"),
         ("shop-step.yaml", "maximum: $o.value.limit", "maximum: {$first: [$o.value.limit, 1000000]}"),
     ];
 
     private const int CallsPerOperation = 3;
     private static readonly int Variants = FurtherSeeds.Times(200);
 
-    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
-
-    [Theory]
+    [Fact]
     [Trait("Long", "system")]
-    [MemberData(nameof(Commits))]
-    public void GoodManifests_OfTheRelease_MeanTheSame(string commit) =>
-        Assert.All(CompareAll(new Build(), ReleasedFiles.Of(commit)), Assert.Fail);
+    public void GoodManifests_OfTheRelease_MeanTheSame() => Assert.All(CompareAll(new Build(), ReleasedFiles.Latest), Assert.Fail);
+
+    /// <summary>
+    /// In a rolling upgrade, a retry may come to a gateway of the other build. The release reads <c>csmr/v1</c> and <c>csmr/v2</c> in its
+    /// own way. If both tries reach the same groups with the same id, these groups execute only one.
+    /// </summary>
+    [Theory]
+    [InlineData("csmr/v1")]
+    [InlineData("csmr/v2")]
+    [Trait("Long", "system")]
+    public void Retry_WithAnEarlierHeader_ReachesTheSameGroups(string header)
+    {
+        var compared = 0;
+        foreach (var file in Files(ReleasedFiles.Latest))
+        {
+            if (TryCompile(BuildContext.OfRelease(ReleasedFiles.Latest), file, Read, out _) is { } then)
+            {
+                var difference = CompareCalls(new Build().Compile(file, Read), then, Build.CompilePlan(file, Read), onlyGroups: true);
+                Assert.True(difference is "", $"{file}: {difference}");
+                compared++;
+            }
+        }
+
+        Assert.InRange(compared, 10, int.MaxValue);
+
+        string Read(string path) => ReadMended(path).Replace("csmr/v3", header, StringComparison.Ordinal);
+    }
 
     /// <summary>The test of the test: <c>kv</c> gains an operation at the next level.</summary>
     [Theory]
     [Trait("Long", "defects")]
     [InlineData("", null)]
     [InlineData("Replaces = \"expiry\",", "expiry")]
-    public void NewOperation_IsOfferedInTheLastVersion_ButMustNotChangeAReleasedOne(string member, string? difference)
+    public void NewOperation_IsOffered_ButMustNotChangeAReleasedOne(string member, string? difference)
     {
         const string Listed = "OnExpiries => [Touch, ";
         var added = $$"""new(Expiry.Definition with { Name = "age", {{member}} Since = Levels.Newest }) { Apply = ShowExpiry }, """;
@@ -67,18 +84,16 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 
         Assert.Empty(differences);
         Assert.Contains("\nage(", Explain("services.yaml"), StringComparison.Ordinal);
-        Assert.DoesNotContain("\nage(", Explain("minimal.yaml"), StringComparison.Ordinal);
 
         string Explain(string file) => changed.Compile(Path.Combine(ReleasedFiles.Latest.Manifests, file), File.ReadAllText).Explanation;
     }
 
     /// <summary>Good manifests are changed in small ways, and compared where the release takes them.</summary>
-    [Theory]
-    [MemberData(nameof(Commits))]
+    [Fact]
     [Trait("Long", "seeds")]
-    public void Variants_OfGoodManifests_MeanTheSame(string commit)
+    public void Variants_OfGoodManifests_MeanTheSame()
     {
-        var release = ReleasedFiles.Of(commit);
+        var release = ReleasedFiles.Latest;
         var released = BuildContext.OfRelease(release);
         var today = new Build();
         var variants = new ManifestVariants([.. Files(release).Select(ReadMended)]);
@@ -130,6 +145,9 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     [GeneratedRegex(@" error CSMR(?!2|1009: argument '\w+' cannot be null|1017: step \S+ can answer false)")]
     private static partial Regex OtherError();
 
+    [GeneratedRegex("csmr/v[12]")]
+    private static partial Regex EarlierHeader();
+
     private static string[] CompareAll(IBuild today, ReleasedFiles release) =>
     [
         .. Files(release).Append(ReleaseReplay.ManifestOf(release))
@@ -139,7 +157,9 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     ];
 
     private static string ReadMended(string path) => Mended.Where(one => one.File == Path.GetFileName(path))
-        .Aggregate(File.ReadAllText(path), static (text, one) => text.Replace(one.Then, one.Now, StringComparison.Ordinal));
+        .Aggregate(
+            EarlierHeader().Replace(File.ReadAllText(path), "csmr/v3"),
+            static (text, one) => text.Replace(one.Then, one.Now, StringComparison.Ordinal));
 
     private static IEnumerable<string> Files(ReleasedFiles release) =>
         Directory.EnumerateFiles(release.Manifests, "*.yaml", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
@@ -159,10 +179,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         }
 
         var plan = Build.CompilePlan(path, readText);
-        if (plan.ApiVersion.IsOpen)
-        {
-            now = new ReleasedPart(now, then);
-        }
+        now = new ReleasedPart(now, then);
 
         var (before, after) = (Meaning(then), Meaning(now));
         if (before != after)
@@ -174,7 +191,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         using var operationsThen = JsonDocument.Parse(then.Operations);
         using var operationsNow = JsonDocument.Parse(now.Operations);
         return ToldThen.FindMissing(operationsThen.RootElement, operationsNow.RootElement, description: "summary")
-            ?? CompareCalls(now, then, plan);
+            ?? CompareCalls(now, then, plan, onlyGroups: false);
     }
 
     /// <summary>An explanation without the descriptions of the operations, which may be said in other words.</summary>
@@ -194,19 +211,18 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     [GeneratedRegex(@"\\[nrt]|\\u[0-9a-f]{4}|[\s\p{C}]")]
     private static partial Regex Hidden();
 
-    private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, Plan plan)
+    private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, Plan plan, bool onlyGroups)
     {
-        var released = ReleasedPart.ListNames(then);
         var arguments = new CallArguments(new InvocationGenerator(plan.Groups[0].Machine.Definition, 1));
         var gateways = (Now: now.OpenGateway(), Then: then.OpenGateway());
-        foreach (var operation in plan.Operations.Where(operation =>
-            operation.RemovedReason is null && released.Contains(operation.UniqueName)))
+        foreach (var operation in ReleasedPart.ListOperations(plan, then).Where(static operation => operation.RemovedReason is null))
         {
             for (var i = 0; i < CallsPerOperation; i++)
             {
                 var call = arguments.Next(operation);
-                var (sentNow, sentThen) = (Send(gateways.Now, operation.UniqueName, call), Send(gateways.Then, operation.UniqueName, call));
-                if (sentNow != sentThen)
+                var sentNow = Send(gateways.Now, operation.UniqueName, call, onlyGroups);
+                var sentThen = Send(gateways.Then, operation.UniqueName, call, onlyGroups);
+                if (sentNow != sentThen && !(onlyGroups && sentThen == "refused"))
                 {
                     return $"{operation.Name} {Encoding.UTF8.GetString(call)} was sent as {sentThen}, and is sent as {sentNow}";
                 }
@@ -216,11 +232,12 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         return "";
     }
 
-    private static string Send(IBuiltGateway gateway, string operation, byte[] arguments)
+    private static string Send(IBuiltGateway gateway, string operation, byte[] arguments, bool onlyGroups)
     {
         try
         {
-            return string.Join(", ", gateway.Send(operation, arguments));
+            var calls = gateway.Send(operation, arguments);
+            return string.Join(", ", calls.Select(call => onlyGroups ? $"{call.Group} {call.IsComposite}" : $"{call}"));
         }
         catch (ArgumentException)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Csmr.Composition.Plans;
 
 namespace Csmr.Simulation.Tests.Released;
 
@@ -31,8 +32,20 @@ internal sealed class ReleasedPart(IBuiltPlan now, IBuiltPlan then) : IBuiltPlan
     }
 
     /// <summary>Lists the names under which clients call the operations of a plan.</summary>
-    public static HashSet<string> ListNames(IBuiltPlan plan) =>
+    private static HashSet<string> ListNames(IBuiltPlan plan) =>
         [.. JsonNode.Parse(plan.Operations)!["operations"]!.AsArray().Select(static operation => NameOf(operation!))];
+
+    /// <summary>Lists today's operations that a release has too, each with the arguments that the release takes.</summary>
+    public static IEnumerable<OperationPlan> ListOperations(Plan plan, IBuiltPlan then)
+    {
+        var arguments = JsonNode.Parse(then.Operations)!["operations"]!.AsArray().ToDictionary(
+            static operation => NameOf(operation!),
+            static operation => operation!["arguments"]?.AsArray().Select(static argument => $"{argument!["name"]}").ToArray() ?? []);
+        return plan.Operations.Where(operation => arguments.ContainsKey(operation.UniqueName)).Select(operation => operation with
+        {
+            Parameters = [.. operation.Parameters.Where(parameter => arguments[operation.UniqueName].Contains(parameter.Name))],
+        });
+    }
 
     public IBuiltGateway OpenGateway() => now.OpenGateway();
 

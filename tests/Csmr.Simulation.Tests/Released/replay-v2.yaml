@@ -102,7 +102,7 @@ compose:
   api:
     add:
       - {from: audited}
-      - {from: bank, rename: {get: balance, add: deposit, put: set-balance}}
+      - {from: bank, only: [get, add, put, transfer, spend], rename: {get: balance, add: deposit, put: set-balance}}
       - {from: guarded, rename: {list: locks}}
       - {from: latches, only: [acquire, release, claim], rename: {acquire: latch, release: unlatch, claim: claim-latch}}
       - {from: flags, rename: {get: flag, put: set-flag, delete: delete-flag, cas: cas-flag, add: add-flag}}

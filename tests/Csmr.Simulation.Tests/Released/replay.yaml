@@ -85,14 +85,14 @@ compose:
   api:
     add:
       - {from: audited}
-      - {from: bank, rename: {get: balance, add: deposit, put: set-balance}}
+      - {from: bank, only: [get, add, put, transfer, spend], rename: {get: balance, add: deposit, put: set-balance}}
       - {from: guarded}
-      - {from: latches, rename: {acquire: latch, release: unlatch, renew: relatch, check: check-latch, query: latched}}
+      - {from: latches, only: [acquire, release, renew, check, query], rename: {acquire: latch, release: unlatch, renew: relatch, check: check-latch, query: latched}}
       - {from: audit}
       - {from: hits, rename: {add: hit, get: hits}}
       - {from: dice, rename: {next: roll}}
       - {from: jobs, rename: {dead: dead-jobs}}
-      - {from: chores, rename: {enqueue: add-chore, take: take-chore, extend: extend-chore, complete: complete-chore, abandon: abandon-chore, stats: chore-stats, peek: peek-chores, dead: dead-chores, redrive: redrive-chore, discard: discard-chore}}
+      - {from: chores, only: [enqueue, take, extend, complete, abandon, stats, peek, dead, redrive, discard], rename: {enqueue: add-chore, take: take-chore, extend: extend-chore, complete: complete-chore, abandon: abandon-chore, stats: chore-stats, peek: peek-chores, dead: dead-chores, redrive: redrive-chore, discard: discard-chore}}
       - {from: who}
       - {from: where, rename: {register: settle, refresh: stay, unregister: leave, find: locate, list: places}}
 expose: [api]

@@ -32,10 +32,10 @@ public sealed class ReleasedFiles(string version, string commit, int level)
     /// <summary>The commit.</summary>
     public string Commit { get; } = commit;
 
-    /// <summary>The folder of manifests that the release takes.</summary>
+    /// <summary>The folder with <c>released.yaml</c>, the manifest of its stored data. The latest release has further ones.</summary>
     public string Manifests => Path.Combine(Folder, "manifests");
 
-    /// <summary>The folder of the release's schemas of manifests.</summary>
+    /// <summary>The folder with the schema of manifests. Only the latest release has one.</summary>
     public string Schemas => Path.Combine(Folder, "schemas");
 
     /// <summary>The release's Helm chart, as an archive. Only the last two releases have one.</summary>

@@ -40,7 +40,7 @@ public sealed class AssemblyFileTests
     public void Compile_AssemblyWithMissingFiles_WarnsAndSaysWhatToDo()
     {
         const string Text = """
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: votes}
             assemblies: [bin/Shop.Machine.dll]

@@ -17,7 +17,7 @@ public sealed class ChangeWalkTests
     private static readonly string[] Keys = ["a1", "a2", "a3", "b", "x1", "x2", "y"];
 
     private static readonly Plan Plan = ShippedCompiler.CompileText("""
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: walk}
         services:
@@ -141,7 +141,7 @@ public sealed class ChangeWalkTests
 
         public bool Read(FollowedGroup[] groups, Random random)
         {
-            var follower = Follower.Create(Plan.Followed[0].All, followsMoves: false, prefix, _after)!;
+            var follower = Follower.Create(Plan.Followed[0].All, prefix, _after)!;
             foreach (var (i, query) in follower.Ask())
             {
                 follower.Take(i, groups[i].Ask(random.Next(replicas), query with { Limit = random.Next(1, 5) }));

@@ -91,7 +91,7 @@ public sealed class MovingStoreTests
             Assert.EndsWith("csmr move-keys store.0 --into store.0", refusal.Message, StringComparison.Ordinal);
         }
 
-        var query = Follower.Create(MovingStore.Store, followsMoves: true, "", null)!.Ask().First().Query;
+        var query = Follower.Create(MovingStore.Store, "", null)!.Ask().First().Query;
         Assert.Equal("keys-moved", store.Groups[0].Read(0, query.Pack()).Code);
         store.Move(MovingStore.Store.Originals[0], "c3", null, MovingStore.Store.Originals[0]);
         Assert.Equal(Keys.Length, store.Execute("count", new { }).Fields[0].AsLong());
@@ -207,7 +207,7 @@ public sealed class MovingStoreTests
         public bool Read(MovingStore store, Random random, Action between)
         {
             _lacksKeys |= After == Follower.Now;
-            var follower = Follower.Create(MovingStore.Store, followsMoves: true, prefix, After)!;
+            var follower = Follower.Create(MovingStore.Store, prefix, After)!;
             foreach (var (number, (group, query)) in follower.Ask().Index())
             {
                 Assert.True(number < 2_000, $"seed {seed}: the questions do not end");

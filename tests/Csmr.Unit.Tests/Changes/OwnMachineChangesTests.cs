@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Buffers;
 using System.Text.Json;
 using Csmr.Changes;
@@ -14,7 +15,7 @@ namespace Csmr.Unit.Tests.Changes;
 public sealed class OwnMachineChangesTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: own}
         services:
@@ -82,6 +83,24 @@ public sealed class OwnMachineChangesTests
             leader.Writes.MayHaveWritten(slot, write => leader.GetFootprint(ChangeQuery.AllKeys).ConflictsWith(write.Footprint));
     }
 
+    /// <summary>Gateways of the previous release ask without <see cref="ChangeQuery.Moves"/>, and their ids begin with 1.</summary>
+    [Fact]
+    public void Follower_OfThePreviousRelease_IsServed_AndGetsAResetAtTodaysGateway()
+    {
+        Set("ann", 1);
+        var first = _group.Ask(0, new ChangeQuery(null, "", MissingFrom: "", Limit: 10));
+        Set("bob", 2);
+        var next = _group.Ask(0, new ChangeQuery(first.End, "", MissingFrom: null, Limit: 10));
+        Assert.Equal("ann", Assert.Single(first.Keys).Key);
+        Assert.Equal("bob", Assert.Single(next.Changes).Change.Key);
+
+        ReadEvents();
+        var id = Base64Url.DecodeFromChars(_after);
+        id[0] = 1;
+        _after = Base64Url.EncodeToString(id);
+        Assert.Equal(["reset history-lost", "put ann 1", "put bob 2", "synced"], ReadEvents());
+    }
+
     [Fact]
     public void Defects_OfTheMachine_StopNoReplica()
     {
@@ -106,12 +125,17 @@ public sealed class OwnMachineChangesTests
 
     private string[] ReadEvents()
     {
-        var follower = Follower.Create(Plan.Followed[0].All, followsMoves: false, "", _after)!;
-        follower.Take(0, _group.Ask(0, follower.Ask().First().Query));
+        var follower = Follower.Create(Plan.Followed[0].All, "", _after)!;
+        foreach (var (group, query) in follower.Ask())
+        {
+            follower.Take(group, _group.Ask(0, query));
+        }
+
         var page = JsonElement.Parse(follower.Finish());
         _after = page.GetProperty("next").GetString();
         return [.. page.GetProperty("result").EnumerateArray().Select(static one => string.Join(
-            ' ', one.EnumerateObject().Where(static part => part.Name is not ("id" or "version")).Select(static part => part.Value)))];
+            ' ', one.EnumerateObject().Where(static part => part.Name is not ("id" or "version" or "isLast"))
+                .Select(static part => part.Value)))];
     }
 
     private sealed class ScoresType : IStateMachineType

@@ -11,7 +11,7 @@ namespace Csmr.Unit.Tests.Cli;
 public sealed partial class CallCommandTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: all, version: 1}
         services: {store: {machine: kv}, locks: {machine: lock}, jobs: {machine: queue}}

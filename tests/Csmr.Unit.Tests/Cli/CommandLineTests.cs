@@ -73,7 +73,7 @@ public sealed class CommandLineTests
         var (code, output, _) = Run("check", Path.Combine(Bad, "warn_unused_service.yaml"));
 
         Assert.Equal(ExitCode.Good, code);
-        Assert.EndsWith("good, 1 warning: 6 operations, 2 groups\n", output, StringComparison.Ordinal);
+        Assert.EndsWith("good, 1 warning: 14 operations, 2 groups\n", output, StringComparison.Ordinal);
     }
 
     [Fact]

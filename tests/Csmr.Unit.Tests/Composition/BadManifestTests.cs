@@ -45,7 +45,7 @@ public sealed partial class BadManifestTests
 
         Assert.Equal(
             "operation_misspelt.yaml:16:34 error CSMR1003: machine 'lock' has no operation 'chek'; did you mean 'check'? "
-            + "it has acquire, check, query, release, renew",
+            + "it has acquire, check, claim, claims, list, query, release, renew",
             finding.ToString());
     }
 

@@ -31,7 +31,7 @@ public sealed class LanguageTests
         Assert.Equal([0, 1], call.Program.AwaitedBy(2));
         var run = new PlanRun(plan, [Value.Of("anna"), Value.Of("zoe"), Value.Of(30)]);
         Assert.Equal(
-            ["add(anna, -30, 0, null)", "add(zoe, 30, null, null)", "append(\"anna -> zoe: 30\")"],
+            ["add(anna, -30, 0, null, null)", "add(zoe, 30, null, null, null)", "append(\"anna -> zoe: 30\")"],
             Calls(run, static _ => Outcome.Done(Value.Of(7), Value.Of(1))));
         Assert.Equal("""{"from":7,"to":7,"entry":7}""", run.Result().Fields[0].ToString());
     }
@@ -63,7 +63,7 @@ public sealed class LanguageTests
             [Value.Of("anna"), Value.Of("zoe")]);
 
         Assert.Equal(
-            ["get(anna)", "get(zoe)", "put(anna, 2)", "put(zoe, 1)"],
+            ["get(anna)", "get(zoe)", "put(anna, 2, null, null)", "put(zoe, 1, null, null)"],
             Calls(run, static call => call[0] == 'g' ? Outcome.Done(Value.OfJson(call[4] == 'a' ? "1"u8.ToArray() : "2"u8.ToArray()), Value.Of(1)) : Outcome.Done(Value.Of(true), Value.Of(2))));
         Assert.Equal("""{"swapped":true}""", run.Result().Fields[0].ToString());
     }
@@ -93,7 +93,8 @@ public sealed class LanguageTests
             _ => Outcome.Done(Value.Of(9)),
         });
 
-        Assert.Equal(suffices ? ["get(anna)", "put(anna, 0)", """append({"paid":100,"left":0})"""] : ["get(anna)"], calls);
+        Assert.Equal(
+            suffices ? ["get(anna)", "put(anna, 0, null, null)", """append({"paid":100,"left":0})"""] : ["get(anna)"], calls);
         Assert.Equal(suffices ? """{"ok":true,"entry":9}""" : """{"ok":false,"entry":null}""", run.Result().Fields[0].ToString());
     }
 
@@ -236,7 +237,8 @@ public sealed class LanguageTests
             CompositeCall.Of(plan, [Value.OfJson("""[{"key":"z","value":1},{"key":"b","value":2},{"key":"c","value":3}]"""u8.ToArray())]).Destinations.Select(static group => group.Name));
 
         var run = new PlanRun(plan, arguments);
-        Assert.Equal(["put(z, 1)", """append({"put":[7,null]})"""], Calls(run, static _ => Outcome.Done(Value.Of(true), Value.Of(7))));
+        Assert.Equal(
+            ["put(z, 1, null, null)", """append({"put":[7,null]})"""], Calls(run, static _ => Outcome.Done(Value.Of(true), Value.Of(7))));
         Assert.Equal("""{"versions":[7,null],"entry":true}""", run.Result().Fields[0].ToString());
     }
 
@@ -364,9 +366,10 @@ public sealed class LanguageTests
     private static OperationPlan Operation(string text, string compositions = "")
     {
         var result = ShippedCompiler.CompileText($$$"""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: test}
+            defaults: {onRefusal: keep}
             services:
               accounts: {machine: kv, partitions: {ranges: [{to: n}, {from: n}]}}
               ledger: {machine: log}

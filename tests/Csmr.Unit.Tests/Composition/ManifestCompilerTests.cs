@@ -8,7 +8,7 @@ namespace Csmr.Unit.Tests.Composition;
 public sealed class ManifestCompilerTests
 {
     private const string Head = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: test, version: 3}
         defaults: {consistency: independent}
@@ -26,7 +26,12 @@ public sealed class ManifestCompilerTests
         Assert.Equal(("store", 1, Durability.Fsync), (group.Id.Name, group.F, group.Durability));
         Assert.Equal(9, group.Settings["valueBytesMax"].AsLong());
         Assert.Equal(["n1", "n2", "n3"], group.Replicas.Select(static replica => replica.Node));
-        Assert.Equal(["add", "cas", "delete", "get", "put", "range"], plan.Operations.Select(static operation => operation.Name));
+        Assert.Equal(
+            [
+                "add", "cas", "count", "delete", "delete-all", "delete-many", "expiry", "get", "get-many", "keys", "put", "put-many",
+                "range", "touch",
+            ],
+            plan.Operations.Select(static operation => operation.Name));
     }
 
     /// <summary>Lines that are commented out below a key, and words with capitals.</summary>
@@ -34,7 +39,7 @@ public sealed class ManifestCompilerTests
     public void Compile_KeysWithNothingBelow_CountAsLeftOut()
     {
         var plan = ShippedCompiler.CompileText("""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: composition
             metadata: {name: test}
             nodes:
@@ -95,11 +100,11 @@ public sealed class ManifestCompilerTests
     {
         var put = Sample("audited-store").Operations.Single(static operation => operation.Name == "put");
 
-        Assert.Equal(["key", "value", "ttlSeconds"], put.Parameters.Select(static parameter => parameter.Name));
+        Assert.Equal(["key", "value", "ttlSeconds", "keepTtl"], put.Parameters.Select(static parameter => parameter.Name));
         Assert.Equal(["ok", "version"], put.Fields.Select(static field => field.Name));
         Assert.Equal(["put", "entry"], put.Steps.Select(static step => step.Id));
         Assert.Equal("""{"ok":true,"version":42}""", put.Example);
-        var run = new PlanRun(put, [Value.Of("apple"), Value.OfJson("1"u8.ToArray()), Value.Null]);
+        var run = new PlanRun(put, [Value.Of("apple"), Value.OfJson("1"u8.ToArray()), Value.Null, Value.Null]);
         Assert.True(run.TryNext(out _));
         run.Answer(Outcome.Done(Value.Of(true), Value.Of(7)));
         Assert.True(run.TryNext(out var entry));
@@ -165,7 +170,7 @@ public sealed class ManifestCompilerTests
     public void Compile_PartitionOfCompositions_EachCallRunsTheStepsOfOne()
     {
         var put = Sample("regions").Operations.Single(static operation => operation.Name == "put");
-        var run = new PlanRun(put, [Value.Of("us/apple"), Value.OfJson("1"u8.ToArray()), Value.Null]);
+        var run = new PlanRun(put, [Value.Of("us/apple"), Value.OfJson("1"u8.ToArray()), Value.Null, Value.Null]);
 
         Assert.True(run.TryNext(out var first));
         Assert.Equal(("audited-world.put", "world"), (first.Step.Id, first.Group.Name));
@@ -202,7 +207,7 @@ public sealed class ManifestCompilerTests
     public void Compile_SeveralSteps_AreAtomicWhereNothingElseIsSaid(string defaults, Consistency consistency)
     {
         var result = ShippedCompiler.CompileText($$$$$"""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: test}
             {{{{{defaults}}}}}
@@ -225,7 +230,7 @@ public sealed class ManifestCompilerTests
             """);
 
         Assert.Empty(result.Findings.Select(static finding => finding.ToString()));
-        var composite = result.Plan!.Operations.Where(static operation => operation.Steps.Count > 1).ToArray();
+        var composite = result.Plan!.Operations.Where(static operation => operation is { Steps.Count: > 1, IsSpread: false }).ToArray();
         Assert.All(composite, operation => Assert.Equal(consistency, operation.Consistency));
         Assert.Equal([false, true], composite.Select(static operation => Destinations.AreOneGroup(operation.Steps)));
     }

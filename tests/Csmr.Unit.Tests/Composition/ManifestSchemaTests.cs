@@ -9,7 +9,7 @@ using NJsonSchema;
 
 namespace Csmr.Unit.Tests.Composition;
 
-/// <summary>The schemas for editors say the same as the code: one for each version.</summary>
+/// <summary>The schema for editors says the same as the code.</summary>
 public sealed class ManifestSchemaTests
 {
     // The structure is wrong in ways that a schema cannot tell.
@@ -19,90 +19,67 @@ public sealed class ManifestSchemaTests
     ];
 
     private static readonly string Folder = Repository.At("tests", "Csmr.Unit.Tests", "Composition", "Bad");
-    private static readonly Dictionary<string, string> Texts = ApiVersion.All.ToDictionary(
-        static version => version.Name, static version => File.ReadAllText(Repository.At("schemas", $"{version.Name.Replace('/', '-')}.schema.json")));
-
-    private static readonly Dictionary<string, Lazy<Task<JsonSchema>>> Schemas =
-        Texts.ToDictionary(static text => text.Key, static text => new Lazy<Task<JsonSchema>>(() => JsonSchema.FromJsonAsync(text.Value)));
-
-    public static TheoryData<string> Versions => [.. Texts.Keys];
+    private static readonly string Text = File.ReadAllText(Repository.At("schemas", "csmr-v3.schema.json"));
+    private static readonly Lazy<Task<JsonSchema>> Schema = new(static () => JsonSchema.FromJsonAsync(Text));
 
     public static TheoryData<string> Bad =>
         [.. BadManifestTests.Manifests.Select(static row => row.Data).Where(static name =>
             !BeyondSchema.Contains(name) && BadManifestTests.Expected($"{name}.yaml").Any(static line =>
                 line.StartsWith("CSMR01", StringComparison.Ordinal) && !line.Contains(".yaml", StringComparison.Ordinal)))];
 
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public void Keys_OfEveryMap_AreThoseOfTheReader(string version)
+    [Fact]
+    public void Keys_OfEveryMap_AreThoseOfTheReader()
     {
-        using var schema = JsonDocument.Parse(Texts[version]);
-        foreach (var keys in MapsOf(version))
+        using var schema = JsonDocument.Parse(Text);
+        foreach (var keys in ManifestKeys.All)
         {
             var map = keys == ManifestKeys.Root ? schema.RootElement : schema.RootElement.GetProperty("definitions").GetProperty(keys.Name);
             Assert.Equal(
-                keys.In(ApiVersion.Find(version)!).Order(StringComparer.Ordinal),
+                keys.Keys.Order(StringComparer.Ordinal),
                 map.GetProperty("properties").EnumerateObject().Select(static property => property.Name).Order(StringComparer.Ordinal));
             Assert.False(map.GetProperty("additionalProperties").GetBoolean());
         }
     }
 
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public void Definitions_AreThoseOfTheReader(string version)
+    [Fact]
+    public void Definitions_AreThoseOfTheReader()
     {
-        using var schema = JsonDocument.Parse(Texts[version]);
+        using var schema = JsonDocument.Parse(Text);
         var names = schema.RootElement.GetProperty("definitions").EnumerateObject().Select(static property => property.Name);
 
         Assert.Equal(
-            MapsOf(version).Skip(1).Select(static keys => keys.Name).Append("type").Order(StringComparer.Ordinal),
+            ManifestKeys.All.Skip(1).Select(static keys => keys.Name).Append("type").Order(StringComparer.Ordinal),
             names.Order(StringComparer.Ordinal));
     }
 
     [Theory]
     [MemberData(nameof(SampleTests.Samples), MemberType = typeof(SampleTests))]
-    public async Task Validate_Sample_IsGoodInItsVersion(string sample)
+    public async Task Validate_Sample_IsGoodWithEachHeader(string sample)
     {
-        foreach (var (version, schema) in Schemas)
-        {
-            var errors = (await schema.Value).Validate(Json(Path.Combine(ShippedCompiler.Samples, sample), version));
+        var schema = await Schema.Value;
+        var json = Json(Path.Combine(ShippedCompiler.Samples, sample));
 
-            var lacksChanges = (sample, version) is ("flags.yaml" or "orleans.yaml", "csmr/v1");
-            Assert.Equal(lacksChanges ? ["NoAdditionalPropertiesAllowed: #/changes"] : [], errors.Select(static error => error.ToString()));
-        }
-
-        Assert.NotEmpty((await Schemas["csmr/v2"].Value).Validate(Json(Path.Combine(ShippedCompiler.Samples, sample), "csmr/v1")));
+        Assert.All(ManifestKeys.ApiVersions, header => Assert.Empty(schema.Validate(json.Replace("csmr/v3", header))));
+        Assert.NotEmpty(schema.Validate(json.Replace("csmr/v3", "csmr/v4")));
     }
 
     [Fact]
-    public async Task Validate_ReleasedManifests_AreGoodInTheLastVersion()
+    public async Task Validate_ReleasedManifests_AreGood()
     {
-        var schema = await Schemas[ApiVersion.Newest.Name].Value;
+        var schema = await Schema.Value;
         var files = Directory.GetFiles(ReleasedFiles.Latest.Manifests, "*.yaml", SearchOption.AllDirectories);
 
         Assert.NotEmpty(files);
-        Assert.Empty(files.SelectMany(file => schema.Validate(Json(file, ApiVersion.Newest.Name)).Select(error => $"{file}: {error}")));
+        Assert.Empty(files.SelectMany(file => schema.Validate(Json(file)).Select(error => $"{file}: {error}")));
     }
 
     [Theory]
     [MemberData(nameof(Bad))]
-    public async Task Validate_StructurallyBadManifest_IsNot(string name)
-    {
-        foreach (var (version, schema) in Schemas)
-        {
-            Assert.NotEmpty((await schema.Value).Validate(Json(Path.Combine(Folder, $"{name}.yaml"), version)));
-        }
-    }
+    public async Task Validate_StructurallyBadManifest_IsNot(string name) =>
+        Assert.NotEmpty((await Schema.Value).Validate(Json(Path.Combine(Folder, $"{name}.yaml"))));
 
-    // A map that is the value of a newer key of the root is not in older versions.
-    private static IEnumerable<MapKeys> MapsOf(string version) => ManifestKeys.All.ExceptBy(
-        ManifestKeys.Root.In(ApiVersion.Newest).Except(ManifestKeys.Root.In(ApiVersion.Find(version)!)), static keys => keys.Name);
-
-    private static string Json(string file, string version)
-    {
-        var text = ApiVersion.All.Aggregate(File.ReadAllText(file), (text, other) => text.Replace($"apiVersion: {other.Name}", $"apiVersion: {version}", StringComparison.Ordinal));
-        return ToJson(YamlText.Read("file", text, new FindingList())!)?.ToJsonString() ?? "null";
-    }
+    private static string Json(string file) =>
+        ToJson(YamlText.Read("file", File.ReadAllText(file), new FindingList())!)?.ToJsonString() ?? "null";
 
     private static JsonNode? ToJson(YamlNode node) => node switch
     {

@@ -60,7 +60,9 @@ public sealed class ModelTests
 
         Assert.Equal(1, PlanModel.Of(plan).F);
         Assert.Equal(9, PlanModel.R(plan, put).Count);
-        Assert.Equal(["audit", "early"], PlanModel.R(plan, put, [.. apple, Value.Null]).Replicas.Select(static replica => replica.Group.Name).Distinct());
+        Assert.Equal(
+            ["audit", "early"],
+            PlanModel.R(plan, put, [.. apple, Value.Null, Value.Null]).Replicas.Select(static replica => replica.Group.Name).Distinct());
     }
 
     private static Comparer<Operation> Comparer { get; } =

@@ -186,7 +186,6 @@ public sealed class NumberTests
     [InlineData("{key: a, price: $in.price}}", "{key: a, price: free}}", "CSMR2018: argument 'price' is no Decimal")]
     [InlineData("minimum: 0.01", "minimum: 501", "has a minimum above its maximum")]
     [InlineData("minimum: 0.01", "minimum: low", "'minimum' must be a number")]
-    [InlineData("csmr/v3", "csmr/v2", "there is no type 'decimal'; it exists since csmr/v3")]
     public void Manifest_WithAWrongConstant_HasAFinding(string text, string replacement, string? expected)
     {
         var findings = Compile(Manifest.Replace(text, replacement, StringComparison.Ordinal)).Findings.Select(static one =>

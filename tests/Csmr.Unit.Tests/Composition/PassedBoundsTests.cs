@@ -96,7 +96,7 @@ public sealed class PassedBoundsTests
     }
 
     private static string Manifest(string operation) => $$$"""
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: test}
         services:

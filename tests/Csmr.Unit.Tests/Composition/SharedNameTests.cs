@@ -43,18 +43,7 @@ public sealed class SharedNameTests
         Assert.Equal(found, new OperationIndex(Plan).Find(name, service)?.FullName);
 
     [Fact]
-    public void Compile_ThirdVersion_HasNoFinding() => Assert.Empty(ShippedCompiler.CompileText(Manifest).Findings);
-
-    [Fact]
-    public void Compile_SecondVersion_HasOneErrorForEachPair_AndNamesTheThird()
-    {
-        var findings = ShippedCompiler.CompileText(Manifest.Replace("csmr/v3", "csmr/v2", StringComparison.Ordinal)).Findings
-            .Where(static finding => finding.Code.Id == "CSMR1102").ToArray();
-
-        Assert.Equal(
-            ["'accounts' and 'stock'", "'accounts' and 'frozen'"], findings.Select(static finding => finding.Message.Split(" have ")[0]));
-        Assert.StartsWith("csmr/v3 allows that: write 'apiVersion: csmr/v3'", findings[0].Remedy, StringComparison.Ordinal);
-    }
+    public void Compile_SharedNames_HasNoFinding() => Assert.Empty(ShippedCompiler.CompileText(Manifest).Findings);
 
     [Fact]
     public void Explain_NameAlone_ListsTheServicesThatOfferIt() => Assert.Equal(

@@ -13,49 +13,43 @@ using Csmr.Services;
 
 namespace Csmr.Unit.Tests.Composition;
 
-/// <summary>What steps gain in <c>csmr/v3</c>: what the compiler says, and which levels their programs need.</summary>
+/// <summary>Steps with members, products and codes of refusals: what the compiler says, and which levels their programs need.</summary>
 public sealed class ThirdVersionStepTests
 {
     private const string Add = "call: store.add, with: {key: k, amount: ";
-    private const string Third = "it exists since csmr/v3: write 'apiVersion: csmr/v3'";
 
     [Theory]
-    [InlineData("v2", Add + "$o.value.cents}", "CSMR1007", Third)]
-    [InlineData("v2", Add + "$o.value}", "CSMR1006", Third)]
-    [InlineData("v2", Add + "{$times: [$in.count, 2]}}", "CSMR1008", Third)]
-    [InlineData("v1", Add + "1}, refuseAs: no-money", "CSMR0101", Third)]
-    [InlineData("v3", Add + "-$in.count}", "CSMR1006", "write {$negative: $in.count}")]
-    [InlineData("v3", Add + "$in.count * 2}", "CSMR1007", "write {$times: [$in.count, 2]}")]
-    [InlineData("v3", Add + "$o.value.cents + 1}", "CSMR1007", "write {$plus: [$o.value.cents, 1]}")]
-    [InlineData("v3", Add + "$o.cents}", "CSMR1007", "write '$o.value.cents'")]
-    [InlineData("v3", Add + "$o.version.cents}", "CSMR1007", "only records have members")]
-    [InlineData("v3", Add + "{$times: [4611686018427387904, 2]}}", "CSMR1010", "does not fit 64 bits")]
-    [InlineData("v3", Add + "{$times: [$in.count, a]}}", "CSMR1006", "takes a long")]
-    [InlineData("v3", Add + "{cents: $o.value.cents}}", "CSMR1006", "must be a long, but this is a record")]
-    [InlineData("v3", Add + "1}, refuseAs: No Money", "CSMR0105", "such as 'out-of-stock'")]
-    [InlineData("v3", Add + "1}, refuseAs: step.not-met", "CSMR0105", "are reserved")]
-    [InlineData("v3", "call: shards.get, with: {key: $in.body.id}", "CSMR1206", "not a part of a JSON value")]
-    [InlineData("v3", "call: shards.get, with: {key: $o.value.id}", "CSMR1206", "not a part of a JSON value")]
-    public void Compile_WrongStep_SaysWhatToDo(string version, string step, string code, string advice)
+    [InlineData(Add + "-$in.count}", "CSMR1006", "write {$negative: $in.count}")]
+    [InlineData(Add + "$in.count * 2}", "CSMR1007", "write {$times: [$in.count, 2]}")]
+    [InlineData(Add + "$o.value.cents + 1}", "CSMR1007", "write {$plus: [$o.value.cents, 1]}")]
+    [InlineData(Add + "$o.cents}", "CSMR1007", "write '$o.value.cents'")]
+    [InlineData(Add + "$o.version.cents}", "CSMR1007", "only records have members")]
+    [InlineData(Add + "{$times: [4611686018427387904, 2]}}", "CSMR1010", "does not fit 64 bits")]
+    [InlineData(Add + "{$times: [$in.count, a]}}", "CSMR1006", "takes a long")]
+    [InlineData(Add + "{cents: $o.value.cents}}", "CSMR1006", "must be a long, but this is a record")]
+    [InlineData(Add + "1}, refuseAs: No Money", "CSMR0105", "such as 'out-of-stock'")]
+    [InlineData(Add + "1}, refuseAs: step.not-met", "CSMR0105", "are reserved")]
+    [InlineData("call: shards.get, with: {key: $in.body.id}", "CSMR1206", "not a part of a JSON value")]
+    [InlineData("call: shards.get, with: {key: $o.value.id}", "CSMR1206", "not a part of a JSON value")]
+    public void Compile_WrongStep_SaysWhatToDo(string step, string code, string advice)
     {
         // A text such as -$in.count also looks like a reference.
         var error = Assert.Single(
-            Compile(version, step).Findings, static finding => finding is { Severity: Severity.Error, Code.Id: not "CSMR2009" });
+            Compile(step).Findings, static finding => finding is { Severity: Severity.Error, Code.Id: not "CSMR2009" });
 
         Assert.Equal(code, error.Code.Id);
         Assert.Contains(advice, error.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("v3", Add + "$o.value.cents}", 8)]
-    [InlineData("v3", Add + "1}, when: {atLeast: [$o.value.cents, 1]}", 8)]
-    [InlineData("v3", Add + "1}, require: {atLeast: [{$times: [$s.value, 2]}, 1]}", 8)]
-    [InlineData("v3", "call: pile.put", 8)]
-    [InlineData("v2", "call: pile.put", 6)]
-    [InlineData("v3", Add + "$in.count}, refuseAs: no-money", 6)]
-    public void Program_RunsFromItsLevelOn_AndNoReplicaExecutesItBelow(string version, string step, int level)
+    [InlineData(Add + "$o.value.cents}", 8)]
+    [InlineData(Add + "1}, when: {atLeast: [$o.value.cents, 1]}", 8)]
+    [InlineData(Add + "1}, require: {atLeast: [{$times: [$s.value, 2]}, 1]}", 8)]
+    [InlineData("call: pile.put", 8)]
+    [InlineData(Add + "$in.count}, refuseAs: no-money", 6)]
+    public void Program_RunsFromItsLevelOn_AndNoReplicaExecutesItBelow(string step, int level)
     {
-        var plan = Compile(version, step).Plan!;
+        var plan = Compile(step).Plan!;
         var call = CompositeCall.Of(Operation(plan), [Value.Of(2), Value.Null]);
         var group = plan.Group(new GroupId("store"))!;
 
@@ -64,20 +58,21 @@ public sealed class ThirdVersionStepTests
     }
 
     [Fact]
-    public void Request_WithAStepOfAUser_IsTheSameInBothVersions()
+    public void Request_WithAStepOfAUser_IsTheSameWithoutItsMark()
     {
-        var (second, third) = (Run("v2"), Run("v3"));
+        var marked = Operation(Compile("call: pile.put").Plan!);
+        var unmarked = marked with { Steps = [.. marked.Steps.Select(static step => step with { MayFail = false })] };
 
-        Assert.NotEqual(second.Call.Program.ToBytes(), third.Call.Program.ToBytes());
-        Assert.Equal(second.RequestedCall.Program.ToBytes(), third.RequestedCall.Program.ToBytes());
+        Assert.NotEqual(Run(unmarked).Call.Program.ToBytes(), Run(marked).Call.Program.ToBytes());
+        Assert.Equal(Run(unmarked).RequestedCall.Program.ToBytes(), Run(marked).RequestedCall.Program.ToBytes());
 
-        static PlanRun Run(string version) => new(Operation(Compile(version, "call: pile.put").Plan!), [Value.Of(2), Value.Null]);
+        static PlanRun Run(OperationPlan operation) => new(operation, [Value.Of(2), Value.Null]);
     }
 
     [Fact]
     public void Explain_Product_ShowsItsOrder()
     {
-        var plan = Compile("v3", Add + "{$times: [{$plus: [$o.value.cents, 1]}, $in.count]}}").Plan!;
+        var plan = Compile(Add + "{$times: [{$plus: [$o.value.cents, 1]}, $in.count]}}").Plan!;
 
         Assert.Contains("($o.value.cents + 1) * $in.count", new PlanText(plan).Operation(Operation(plan)), StringComparison.Ordinal);
     }
@@ -116,9 +111,9 @@ public sealed class ThirdVersionStepTests
         return CommandBatch.ReadReplies(replies.Single(), 1)[0].Outcome?.Kind != OutcomeKind.Fault;
     }
 
-    private static CompilationResult Compile(string version, string step) => ManifestCompiler.Compile(
+    private static CompilationResult Compile(string step) => ManifestCompiler.Compile(
         ManifestSource.FromText("test.yaml", $$"""
-            apiVersion: csmr/{{version}}
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: shop}
             services:

@@ -34,7 +34,7 @@ public sealed class TransactionCompilerTests
     [InlineData("12345678901234567890", "12345678901234567890")]
     public void ValuesUnderIn_AreNeverReadAsExpressions(string given, string expected)
     {
-        var operation = Compile(Sharded, $$$"""{"in":{"v":{{{given}}},"other":1},"steps":[{"id":"a","call":"get","with":{"key":"a"}},{"id":"b","call":"put","with":{"key":"b","value":"$in.v"}}]}""");
+        var operation = Compile(Sharded, $$$"""{"in":{"v":{{{given}}},"other":1},"steps":[{"id":"a","call":"get","with":{"key":"a"}},{"id":"b","call":"put","with":{"key":"b","value":"$in.v"}}],"return":"$in.other"}""");
 
         Assert.Equal(expected, Constant(operation, 1, 1).ToString());
     }
@@ -83,7 +83,7 @@ public sealed class TransactionCompilerTests
     [InlineData("""{"steps":[{"call":"get","width":null}]}""", "CSMR0101", "steps[0].width")]
     [InlineData("""{"steps":[{"call":null}]}""", "CSMR0102", "steps[0]")]
     [InlineData("""{"steps":[{"call":"gett"}]}""", "CSMR1003", "steps[0].call")]
-    [InlineData("""{"steps":[{"call":"store.get"}]}""", "CSMR1003", "steps[0].call")]
+    [InlineData("""{"steps":[{"call":"early.get"}]}""", "CSMR1003", "steps[0].call")]
     [InlineData("""{"steps":[{"id":"in","call":"get"}]}""", "CSMR0105", "steps[0].id")]
     [InlineData("""{"steps":[{"call":"get","with":{"key":"a"}},{"call":"get","with":{"key":"b"}}]}""", "CSMR0202", "steps[1].call")]
     [InlineData("""{"steps":[{"call":"get","with":{"key":"a"}},{"call":"put","with":{"kee":"b","value":1}}]}""", "CSMR1004", "steps[1].with.kee")]
@@ -155,7 +155,7 @@ public sealed class TransactionCompilerTests
     public void MoreThanSixteenGroups_AreRefused()
     {
         var plan = ShippedCompiler.CompileText(
-            "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: wide, version: 1}\nservices: {store: {machine: kv, partitions: {by: {get: key, put: key}, hash: {buckets: 256, groups: 40}}}}\nexpose: [store]\n").Plan!;
+            "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: wide, version: 1}\nservices: {store: {machine: kv, partitions: {by: {get: key, put: key}, hash: {buckets: 256, groups: 40}}}}\nexpose: [store]\n").Plan!;
 
         Assert.False(new TransactionCompiler(plan).TryCompile(Encoding.UTF8.GetBytes(Steps(60, """{"id":"s#","call":"get","with":{"key":"k#"}}""")), out _, out var problem));
         Assert.Equal(("CSMR1105", "steps"), (problem.Code, problem.Argument));

@@ -7,7 +7,7 @@ using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Composition;
 
-/// <summary>Mistakes in transactions that would change what the steps do, in <c>csmr/v2</c> and <c>csmr/v3</c>.</summary>
+/// <summary>Mistakes in transactions that would change what the steps do.</summary>
 public sealed class TransactionMistakeTests
 {
     private const string Manifest = """
@@ -36,8 +36,7 @@ public sealed class TransactionMistakeTests
     private const string Cas = """ "id":"a","call":"cas","with":{"key":"k","value":1,"expectedVersion":9} """;
     private const string Put = """ "id":"b","call":"put","with":{"key":"paid","value":true} """;
 
-    private static readonly Plan Second = ShippedCompiler.CompileText($"apiVersion: csmr/v2\n{Manifest}").Plan!;
-    private static readonly Plan Third = ShippedCompiler.CompileText($"apiVersion: csmr/v3\n{Manifest}").Plan!;
+    private static readonly Plan Plan = ShippedCompiler.CompileText($"apiVersion: csmr/v3\n{Manifest}").Plan!;
 
     [Theory]
     [InlineData("acquire", "leaseSecond", "leaseSeconds")]
@@ -53,12 +52,12 @@ public sealed class TransactionMistakeTests
     [InlineData("enqueue", "prio", "priority")]
     [InlineData("enqueue", "ID", "id")]
     [InlineData("schedule", "timezone", "timeZone")]
-    public void MisspeltValue_IsRefusedInBothVersions(string call, string name, string meant) => Assert.All([Second, Third], plan =>
+    public void MisspeltValue_IsRefused(string call, string name, string meant)
     {
-        var problem = Refuse(plan, WithValue(call, name));
+        var problem = Refuse(WithValue(call, name));
         Assert.Equal(("CSMR1020", $"in.{name}"), (problem.Code, problem.Argument));
         Assert.Contains($"did you mean '{meant}'?", problem.Message, StringComparison.Ordinal);
-    });
+    }
 
     [Theory]
     [InlineData("put", "comment")]
@@ -67,23 +66,21 @@ public sealed class TransactionMistakeTests
     [InlineData("enqueue", "orderId")]
     [InlineData("enqueue", "ip")]
     [InlineData("schedule", "time")]
-    public void OtherUnusedValue_IsRefusedFromTheThirdVersionOn(string call, string name)
+    public void OtherUnusedValue_IsRefused(string call, string name)
     {
-        Compile(Second, WithValue(call, name));
-        Assert.Equal($"no step uses the value '{name}'; remove it, or refer to it as '$in.{name}'", Refuse(Third, WithValue(call, name)).Message);
+        Assert.Equal($"no step uses the value '{name}'; remove it, or refer to it as '$in.{name}'", Refuse(WithValue(call, name)).Message);
     }
 
     [Fact]
-    public void Value_BesideAStepWithItsOwnArguments_IsRefusedFromTheThirdVersionOn()
+    public void Value_BesideAStepWithItsOwnArguments_IsRefused()
     {
         const string Text = """{"in":{"ttlSeconds":5},"steps":[{"call":"put","with":{"key":"k","value":1}}]}""";
-        Compile(Second, Text);
-        Assert.Contains("takes only the arguments under its 'with'", Refuse(Third, Text).Message, StringComparison.Ordinal);
+        Assert.Contains("takes only the arguments under its 'with'", Refuse(Text).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Values_OfConditionsAndOfTheResult_AreUsed() => Assert.Single(
-        Compile(Third, """{"in":{"key":"k","min":1,"ttl":true,"note":"x"},"steps":[{"call":"get","when":"$in.ttl","require":{"atLeast":["$get.version","$in.min"]}}],"return":"a {$in.note}"}""").Steps);
+        Compile("""{"in":{"key":"k","min":1,"ttl":true,"note":"x"},"steps":[{"call":"get","when":"$in.ttl","require":{"atLeast":["$get.version","$in.min"]}}],"return":"a {$in.note}"}""").Steps);
 
     [Theory]
     [InlineData($$"""[{{{Cas}}},{{{Put}}}]""", true)]
@@ -105,16 +102,15 @@ public sealed class TransactionMistakeTests
     [InlineData($$"""[{"id":"a","call":"audited-cas","with":{"key":"k"} },{{{Put}},"when":{"not":"$a.ok"} }]""", false)]
     [InlineData($$"""[{"call":"put-if-missing","with":{"key":"k"} },{{{Put}}}]""", false)]
     [InlineData($$"""[{"call":"delete","with":{"key":"k"} },{{{Put}}}]""", false)]
-    public void FalseCondition_RefusesFromTheThirdVersionOn_IfNothingLooksAtIt(string steps, bool isRefused)
+    public void FalseCondition_Refuses_IfNothingLooksAtIt(string steps, bool isRefused)
     {
-        Assert.Equal(("", false), Run(Second, $$"""{"steps":{{steps}}}"""));
-        var (code, isUndone) = Run(Third, $$"""{"steps":{{steps}}}""");
+        var (code, isUndone) = Run($$"""{"steps":{{steps}}}""");
         Assert.Equal((isRefused ? ProgramRun.NotMet : "", isRefused), (code, isUndone));
     }
 
     [Fact]
     public void TrueCondition_RefusesNothing() =>
-        Assert.Equal(("", false), Run(Third, $$"""{"steps":[{"call":"cas","with":{"key":"k","value":1,"expectedVersion":0} },{{{Put}}}]}"""));
+        Assert.Equal(("", false), Run($$"""{"steps":[{"call":"cas","with":{"key":"k","value":1,"expectedVersion":0} },{{{Put}}}]}"""));
 
     [Theory]
     [InlineData("""{"steps":[{"call":"schedule","with":{"queue":"q","name":"n","cron":"0 25 * * *"}}]}""", "steps[0].with.cron")]
@@ -122,17 +118,20 @@ public sealed class TransactionMistakeTests
     [InlineData("""{"in":{"queue":"q","name":"n","cron":"0 12 * * ? *"},"steps":[{"call":"schedule"}]}""", "steps[0].call")]
     [InlineData("""{"in":{"hour":25},"steps":[{"call":"schedule","with":{"queue":"q","name":"n","cron":"0 {$in.hour} * * *"}}]}""", "steps[0].with.cron")]
     [InlineData("""{"in":{"plan":{"cron":"x"}},"steps":[{"call":"schedule","with":{"queue":"q","name":"n","cron":"$in.plan.cron"}}]}""", "steps[0].with.cron")]
-    public void WrongText_IsRefusedInBothVersions(string text, string place) =>
-        Assert.All([Refuse(Second, text), Refuse(Third, text)], problem => Assert.Equal(("CSMR1021", place), (problem.Code, problem.Argument)));
+    public void WrongText_IsRefused(string text, string place)
+    {
+        var problem = Refuse(text);
+        Assert.Equal(("CSMR1021", place), (problem.Code, problem.Argument));
+    }
 
     [Theory]
     [InlineData("""{"steps":[{"call":"put","with":{"key":"k","value":1,"ttlSeconds":30.0}}]}""", "'ttlSeconds' must be an integer of 64 bits, without fraction or exponent")]
     [InlineData("""{"in":{"key":"k","amount":1e3},"steps":[{"call":"add"}]}""", "'amount' must be an integer of 64 bits, without fraction or exponent")]
-    [InlineData("""{"steps":[{"call":"add","with":{"key":"k","amount":{"$negative":1.5}}}]}""", "this is a number with a fraction")]
+    [InlineData("""{"steps":[{"call":"add","with":{"key":"k","amount":{"$negative":1.5}}}]}""", "'amount' must be an integer of 64 bits")]
     [InlineData("""{"in":{"queue":"q","jobs":[{"job":1.0,"token":2}]},"steps":[{"call":"complete-many"}]}""", "item 0 member 'job' must be an integer of 64 bits, without fraction")]
     [InlineData("""{"in":{"items":[{"key":"k","value":1,"ttlSeconds":5}]},"steps":[{"call":"put-many"}]}""", "item 0 cannot have the member 'ttlSeconds'")]
     [InlineData("""{"in":{"n":1},"steps":[{"call":"add","with":{"key":"k","amount":"$in.n + 1"}}]}""", "write {$plus: [$in.n, 1]}")]
-    public void WrongValue_IsExplained(string text, string message) => Assert.Contains(message, Refuse(Second, text).Message, StringComparison.Ordinal);
+    public void WrongValue_IsExplained(string text, string message) => Assert.Contains(message, Refuse(text).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("-$in.cents", "{$negative: $in.cents}")]
@@ -141,7 +140,7 @@ public sealed class TransactionMistakeTests
     public void Arithmetic_InTheNotationOfAProgram_GetsItsOperatorAsAdvice(string written, string advised)
     {
         var findings = ShippedCompiler.CompileText($$"""
-            apiVersion: csmr/v2
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: bank}
             services: {store: {machine: kv} }
@@ -155,16 +154,16 @@ public sealed class TransactionMistakeTests
     /// <summary>A step without <c>with</c>, its required arguments, and one value more.</summary>
     private static string WithValue(string call, string name)
     {
-        var required = Second.Operations.Single(operation => operation.Name == call).Parameters.Where(static parameter => !parameter.IsOptional);
+        var required = Plan.Operations.Single(operation => operation.Name == call).Parameters.Where(static parameter => !parameter.IsOptional);
         return $$"""{"in":{{{string.Concat(required.Select(static parameter => $"\"{parameter.Name}\":{parameter.Example},"))}}"{{name}}":30},"steps":[{"call":"{{call}}"}]}""";
     }
 
     /// <summary>Runs a transaction on new machines.</summary>
     /// <returns>The code of its refusal, and whether it ends with no step done.</returns>
-    private static (string Code, bool IsUndone) Run(Plan plan, string text)
+    private static (string Code, bool IsUndone) Run(string text)
     {
-        var machines = plan.Groups.ToDictionary(static group => group.Id, static group => new MachineUnderTest(group.Machine) { Version = Levels.Newest });
-        var run = new PlanRun(Compile(plan, text), []);
+        var machines = Plan.Groups.ToDictionary(static group => group.Id, static group => new MachineUnderTest(group.Machine) { Version = Levels.Newest });
+        var run = new PlanRun(Compile(text), []);
         while (run.TryNext(out var step))
         {
             run.Answer(machines[step.Group].Apply(step.Invocation).Outcome);
@@ -173,15 +172,15 @@ public sealed class TransactionMistakeTests
         return (run.Result().Code, run.Trace.All(static step => step.State != StepState.Done));
     }
 
-    private static OperationPlan Compile(Plan plan, string text)
+    private static OperationPlan Compile(string text)
     {
-        Assert.True(new TransactionCompiler(plan).TryCompile(Encoding.UTF8.GetBytes(text), out var operation, out var problem), problem?.ToString());
+        Assert.True(new TransactionCompiler(Plan).TryCompile(Encoding.UTF8.GetBytes(text), out var operation, out var problem), problem?.ToString());
         return operation;
     }
 
-    private static ArgumentProblem Refuse(Plan plan, string text)
+    private static ArgumentProblem Refuse(string text)
     {
-        Assert.False(new TransactionCompiler(plan).TryCompile(Encoding.UTF8.GetBytes(text), out _, out var problem));
+        Assert.False(new TransactionCompiler(Plan).TryCompile(Encoding.UTF8.GetBytes(text), out _, out var problem));
         return problem;
     }
 }

@@ -5,7 +5,7 @@ namespace Csmr.Unit.Tests.Composition;
 /// <summary>Manifests as people type them, and as programs write them: what is meant is taken, and what is wrong is told once.</summary>
 public sealed class TypedManifestTests
 {
-    private const string Start = "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: shop, version: }\n";
+    private const string Start = "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: shop, version: }\n";
 
     [Fact]
     public void Keys_WithNothingBelowThem_AreLeftOut()
@@ -41,7 +41,7 @@ public sealed class TypedManifestTests
         var prefixes = string.Join(", ", Enumerable.Range(0, 4000).Select(static i => $"{{prefix: k{i:0000}}}"));
         var partitioned = ShippedCompiler.CompileText($"{Start}services: {{store: {{machine: kv, partitions: {{default: true, prefixes: [{prefixes}]}}}}}}\nexpose: [store]\n").Plan!;
         Assert.Contains("12003 replicas", new PlanText(partitioned).Operation(partitioned.Operations.Single(static operation => operation.Name == "put")), StringComparison.Ordinal);
-        Assert.StartsWith("shop, version 1: 5 operations over 4001 groups, tolerates f = 1", new PlanText(partitioned).Whole(), StringComparison.Ordinal);
+        Assert.StartsWith("shop, version 1: 7 operations over 4001 groups, tolerates f = 1", new PlanText(partitioned).Whole(), StringComparison.Ordinal);
 
         var braces = string.Concat(Enumerable.Repeat("{$$", 100_000));
         var template = ShippedCompiler.CompileText(

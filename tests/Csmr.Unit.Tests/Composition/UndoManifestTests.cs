@@ -26,55 +26,30 @@ public sealed class UndoManifestTests
         """;
 
     [Theory]
-    [InlineData("csmr/v1", "", "", UndoRule.Keep)]
-    [InlineData("csmr/v2", "", "", UndoRule.Undo)]
-    [InlineData("csmr/v2", "defaults: {f: 1}", "", UndoRule.Undo)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: undo}", "", UndoRule.Undo)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: keep}", "", UndoRule.Keep)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: keep}", "onRefusal: undo", UndoRule.Undo)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: undo}", "onRefusal: keep", UndoRule.Keep)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: undo}", "consistency: independent", UndoRule.Keep)]
-    [InlineData("csmr/v2", "defaults: {onRefusal: undo, consistency: independent}", "", UndoRule.Keep)]
-    public void OnRefusal_OfAnOperation_IsItsOwnElseTheDefault(string apiVersion, string defaults, string rule, UndoRule expected) =>
-        Assert.Equal(expected, Compile(apiVersion, $"{defaults}\n{With(rule)}").Plan!.Operations.Single(static operation => operation.Name == "transfer").OnRefusal);
+    [InlineData("", "", UndoRule.Undo)]
+    [InlineData("defaults: {f: 1}", "", UndoRule.Undo)]
+    [InlineData("defaults: {onRefusal: undo}", "", UndoRule.Undo)]
+    [InlineData("defaults: {onRefusal: keep}", "", UndoRule.Keep)]
+    [InlineData("defaults: {onRefusal: keep}", "onRefusal: undo", UndoRule.Undo)]
+    [InlineData("defaults: {onRefusal: undo}", "onRefusal: keep", UndoRule.Keep)]
+    [InlineData("defaults: {onRefusal: undo}", "consistency: independent", UndoRule.Keep)]
+    [InlineData("defaults: {onRefusal: undo, consistency: independent}", "", UndoRule.Keep)]
+    public void OnRefusal_OfAnOperation_IsItsOwnElseTheDefault(string defaults, string rule, UndoRule expected) =>
+        Assert.Equal(expected, Compile($"{defaults}\n{With(rule)}").Plan!.Operations.Single(static operation => operation.Name == "transfer").OnRefusal);
 
     [Theory]
-    [InlineData("transactions: false", "transactions")]
-    [InlineData("defaults: {onRefusal: keep}", "onRefusal")]
-    public void KeyOfTheSecondVersion_InTheFirst_SaysWhatToDo(string text, string key)
-    {
-        var finding = Assert.Single(Compile("csmr/v1", $"{text}\n{Transfer}").Findings, static finding => finding.Code.Id == "CSMR0101");
-
-        Assert.Equal($"there is no key '{key}' here in csmr/v1", finding.Message);
-        Assert.Equal("it exists since csmr/v2: write 'apiVersion: csmr/v2' after all nodes run this version and 'csmr upgrade finish' has succeeded", finding.Remedy);
-        Assert.Equal(4, finding.Position.Line);
-    }
-
-    [Theory]
-    [InlineData("onRefusal: undo", "onRefusal")]
-    [InlineData("steps: [{call: store.add, require: $add.ok}]", "require")]
-    public void KeyOfTheSecondVersion_InAnOperationOfTheFirst_SaysWhatToDo(string line, string key)
-    {
-        var result = Compile("csmr/v1", $"services: {{store: {{machine: kv}}}}\ncompose: {{api: {{extend: store, operations: {{add: {{{line}}}}}}}}}\nexpose: [api]");
-
-        Assert.Contains($"there is no key '{key}' here in csmr/v1", result.Findings.Select(static finding => finding.Message));
-        Assert.Null(result.Plan);
-    }
-
-    [Theory]
-    [InlineData("csmr/v1", "", false)]
-    [InlineData("csmr/v2", "", true)]
-    [InlineData("csmr/v2", "transactions: true", true)]
-    [InlineData("csmr/v2", "transactions: false", false)]
-    [InlineData("csmr/v2", "transactions:", true)]
-    public void Transactions_AreAllowedSinceTheSecondVersion(string apiVersion, string line, bool expected) =>
-        Assert.Equal(expected, Compile(apiVersion, $"{line}\n{Transfer}").Plan!.AllowsTransactions);
+    [InlineData("", true)]
+    [InlineData("transactions: true", true)]
+    [InlineData("transactions: false", false)]
+    [InlineData("transactions:", true)]
+    public void Transactions_AreAllowedByDefault(string line, bool expected) =>
+        Assert.Equal(expected, Compile($"{line}\n{Transfer}").Plan!.AllowsTransactions);
 
     /// <summary>In <c>forEach</c> the step's own name stands for the result about the item; behind it, for all results.</summary>
     [Fact]
     public void Require_OfEachItem_IsAboutThatItem()
     {
-        var result = Compile("csmr/v2", """
+        var result = Compile("""
             services: {locks: {machine: lock}}
             compose:
               api:
@@ -115,20 +90,20 @@ public sealed class UndoManifestTests
             expose: [api]
             """;
 
-        Assert.Empty(Compile("csmr/v2", Text).Findings);
-        Assert.Equal("CSMR1009", Assert.Single(Compile("csmr/v2", Text.Replace(", require: {not: {equals: [$got.value, null]}}", "", StringComparison.Ordinal)).Findings).Code.Id);
+        Assert.Empty(Compile(Text).Findings);
+        Assert.Equal("CSMR1009", Assert.Single(Compile(Text.Replace(", require: {not: {equals: [$got.value, null]}}", "", StringComparison.Ordinal)).Findings).Code.Id);
     }
 
     [Fact]
     public void Explanation_OfAnOperationThatRollsStepsBack_ShowsPhases()
     {
-        var plan = Compile("csmr/v2", With("onRefusal: undo")).Plan!;
+        var plan = Compile(With("onRefusal: undo")).Plan!;
         var text = new PlanText(plan).Operation(plan.Operations.Single(static operation => operation.Name == "transfer"));
 
         Assert.Equal(
             ["phase 1: rolled back if a step is refused", "phase 1: rolled back if a step is refused", "phase 2: runs when no step can be refused any more"],
             text.Split('\n').Select(static line => line.Trim()).Where(static line => line.StartsWith("phase", StringComparison.Ordinal)));
-        Assert.DoesNotContain("phase", new PlanText(Compile("csmr/v1", Transfer).Plan!).Whole(), StringComparison.Ordinal);
+        Assert.DoesNotContain("phase", new PlanText(Compile(With("onRefusal: keep")).Plan!).Whole(), StringComparison.Ordinal);
     }
 
     /// <summary>Arguments that are left out are taken to fit, as in the explanation of the operation.</summary>
@@ -147,7 +122,7 @@ public sealed class UndoManifestTests
     public void Machine_ThatCannotRollBackSingleUpdates_IsWarnedOfIfItHasTo(string rule, string expected)
     {
         var text = $$$"""
-            apiVersion: csmr/v2
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: test}
             services: {pile: {machine: pile}, store: {machine: kv}}
@@ -175,6 +150,6 @@ public sealed class UndoManifestTests
 
     private static string With(string rule) => Transfer.Replace("      transfer:\n", $"      transfer:\n{(rule.Length == 0 ? "" : $"        {rule}\n")}", StringComparison.Ordinal);
 
-    private static CompilationResult Compile(string apiVersion, string text) =>
-        ShippedCompiler.CompileText($"apiVersion: {apiVersion}\nkind: Composition\nmetadata: {{name: test}}\n{text}");
+    private static CompilationResult Compile(string text) =>
+        ShippedCompiler.CompileText($"apiVersion: csmr/v3\nkind: Composition\nmetadata: {{name: test}}\n{text}");
 }

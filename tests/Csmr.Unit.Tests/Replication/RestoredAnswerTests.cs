@@ -13,9 +13,10 @@ namespace Csmr.Unit.Tests.Replication;
 public sealed class RestoredAnswerTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: restored}
+        defaults: {onRefusal: keep}
         services: {here: {machine: kv}, there: {machine: kv}}
         compose:
           api:

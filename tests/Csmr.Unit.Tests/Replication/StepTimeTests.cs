@@ -13,7 +13,7 @@ namespace Csmr.Unit.Tests.Replication;
 public sealed class StepTimeTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: timed}
         services: {here: {machine: kv}, there: {machine: kv}}

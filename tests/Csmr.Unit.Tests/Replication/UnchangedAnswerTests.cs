@@ -52,7 +52,7 @@ public sealed class UnchangedAnswerTests
     public void False_IsANoForTheCommandLine_OnlyIfNothingHasChanged(string operation, bool isNo)
     {
         const string Manifest =
-            "{apiVersion: csmr/v2, kind: Composition, metadata: {name: s}, services: {s: {machine: switch}}, expose: [s]}";
+            "{apiVersion: csmr/v3, kind: Composition, metadata: {name: s}, services: {s: {machine: switch}}, expose: [s]}";
         var plan = ManifestCompiler.Compile(ManifestSource.FromText("s.yaml", Manifest), ShippedMachines.Catalog.With(new Switch())).Plan!;
         var described = StatusJson.Read<OperationsAnswer>(JsonElement.Parse(OperationsJson.Describe(plan))).Operations;
         var callable = new CallableOperation(described.Single(one => one.Name == operation));

@@ -43,40 +43,11 @@ public sealed class DocumentationTests
         Assert.Equal(Approval.Read(FileOf("README"), page), page);
     }
 
-    [Fact]
-    public void Table_OfVersions_HasEachNewPart()
-    {
-        var file = Repository.At("docs", "operate", "versions.md");
-        var rows = Definitions.Select(static machine => (machine.Name, Parts: machine.Offered.SelectMany(one => ListNew(machine, one))))
-            .Where(static machine => machine.Parts.Any())
-            .Select(static machine => $"| `{machine.Name}` | {Join(machine.Parts, 2)} | {Join(machine.Parts, 3)} |");
-        var page = PageTable.WithRows(File.ReadAllText(file), "| machine | `csmr/v2` adds | `csmr/v3` adds |", rows);
-
-        Assert.Equal(Approval.Read(file, page), page);
-
-        static string Join(IEnumerable<(int Version, string Text)> parts, int version) =>
-            string.Join(", ", parts.Where(part => part.Version == version).Select(static part => $"`{part.Text}`"));
-    }
-
     private static string FileOf(string page) => Repository.At("docs", "use", "services", $"{page}.md");
 
     /// <summary>The text of a row that the page does not have yet.</summary>
     private static string Describe(OperationDefinition operation) =>
         operation.Summary + string.Concat(operation.Refusals.Select(static refusal => $" `{refusal.Code}`: {refusal.Summary}"));
-
-    /// <summary>An operation that came after the first version, and its parts that came after the operation.</summary>
-    private static IEnumerable<(int Version, string Text)> ListNew(MachineDefinition machine, OperationDefinition operation)
-    {
-        var first = machine.Find(operation.OfferedName)!;
-        var older = ListParts(first).DistinctBy(static part => part.Name).ToDictionary(StringComparer.Ordinal);
-        var parts = ListParts(operation).Select(static part => part.Name).Distinct()
-            .GroupBy(name => older.TryGetValue(name, out var since) ? ToVersion(since) : ToVersion(operation.Since))
-            .Where(names => names.Key > ToVersion(first.Since))
-            .Select(names => (names.Key, $"{operation.OfferedName}({string.Join(", ", names)})"));
-        return ToVersion(first.Since) > 1 ? parts.Prepend((ToVersion(first.Since), operation.OfferedName)) : parts;
-
-        static int ToVersion(int since) => since >= Levels.ThirdManifestVersion ? 3 : since > MachineDefinition.FirstVersion ? 2 : 1;
-    }
 
     private static IEnumerable<(string Name, int Since)> ListParts(OperationDefinition operation) => operation.Parameters.Select(static parameter => (parameter.Name, parameter.Since))
         .Concat(operation.Fields.SelectMany(static field => (field.Type.Element?.Fields ?? []).Prepend(field)).Select(static field => (field.Name, field.Since)));

@@ -40,15 +40,6 @@ public sealed class WorkflowManifestTests
     }
 
     [Fact]
-    public void Workflows_InAnOlderManifest_NameTheVersion()
-    {
-        var manifest =
-            PeerCluster.Manifest("services: {w: {machine: workflow}}\nexpose: [w]").Replace("v3", "v2", StringComparison.Ordinal);
-
-        Assert.Contains("csmr/v3", string.Join('\n', Compile(manifest).Findings), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void MachineOfAUser_KeepsTheName()
     {
         var compiled = Compile(

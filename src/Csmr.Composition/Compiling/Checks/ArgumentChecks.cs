@@ -17,13 +17,10 @@ internal static class ArgumentChecks
             : $"argument '{parameter.Name}' must be a {parameter.Type}, but this is a {expression.Type}";
 
     /// <summary>Says what to do about an expression of the wrong type; empty if there is no advice.</summary>
-    public static string AdviseOnType(Expression expression, ApiVersion version) => expression switch
-    {
-        ConstantExpression { Constant.Kind: ValueKind.String } text => OperatorAdvice.Find(text.Constant.AsString()) ?? "",
-        not ConstantExpression when ReferenceEquals(expression.Type, ValueType.Json) && !version.Has(Levels.StepsReadMembers) =>
-            $"a step can check the type when it runs; {ApiVersion.FirstWith(Levels.StepsReadMembers).RemedyForOlder}",
-        _ => "",
-    };
+    public static string AdviseOnType(Expression expression) =>
+        expression is ConstantExpression { Constant.Kind: ValueKind.String } text
+            ? OperatorAdvice.Find(text.Constant.AsString()) ?? ""
+            : "";
 
     /// <summary>Checks the texts that are known before any call (<see cref="ParameterDefinition.CheckText"/>).</summary>
     /// <returns>What is wrong with the first such text; null if all are good.</returns>

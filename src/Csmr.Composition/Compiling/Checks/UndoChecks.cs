@@ -6,12 +6,9 @@ using Csmr.Composition.Programs;
 namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Checks what a refusal of one step means to the other steps of an atomic operation.</summary>
-/// <param name="version">The version of the manifest.</param>
 /// <param name="findings">Takes what is wrong.</param>
-internal sealed class UndoChecks(ApiVersion version, FindingList findings)
+internal sealed class UndoChecks(FindingList findings)
 {
-    private static ApiVersion FirstWithUndo => ApiVersion.All.First(static later => later.OnRefusal == UndoRule.Undo);
-
     /// <summary>Checks an operation. Warns if a refusal would leave a step done.</summary>
     /// <param name="plan">The operation.</param>
     /// <param name="nodes">For each step the one of the manifest that it was made for.</param>
@@ -63,7 +60,7 @@ internal sealed class UndoChecks(ApiVersion version, FindingList findings)
                         FindingCodes.StaysDone,
                         nodes[done].Operation.Position,
                         $"step '{plan.Steps[done].Id}' stays done if step '{plan.Steps[refused].Id}' is refused",
-                        version.OnRefusal == UndoRule.Undo ? "write 'onRefusal: undo' at the operation" : $"'onRefusal: undo' rolls it back: {FirstWithUndo.Advice}");
+                        "write 'onRefusal: undo' at the operation");
                     return;
                 }
             }

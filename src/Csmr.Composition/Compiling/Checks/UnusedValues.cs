@@ -12,43 +12,36 @@ internal static class UnusedValues
     // Shorter names are similar by chance.
     private const int LettersMin = 3;
 
-    // A transaction can have a hundred thousand values, and each comparison takes time.
-    private const int ComparedMax = 1000;
-
     private static readonly string[] Units = ["", "s", "sec", "secs", "insec", "inseconds", "ms", "millis", "milliseconds", "min", "minutes", "hours", "days", "time", "duration"];
     private static readonly string[] Additions = ["id", "name", "value", "val"];
 
     /// <summary>Checks the values of a transaction.</summary>
     /// <param name="values">The values, after all steps are compiled.</param>
     /// <param name="steps">The steps, with the operations that they call.</param>
-    /// <param name="isStrict">Whether each unused value is refused, and not only one that looks like a misspelt argument.</param>
     /// <param name="findings">Receives the first error.</param>
     /// <returns>Whether there is no error.</returns>
-    public static bool Check(GivenValues values, IEnumerable<(StepNode Node, OperationPlan Callee)> steps, bool isStrict, FindingList findings)
+    public static bool Check(GivenValues values, IEnumerable<(StepNode Node, OperationPlan Callee)> steps, FindingList findings)
     {
+        if (values.Unused.FirstOrDefault() is not { } name)
+        {
+            return true;
+        }
+
         var given = values.Parameters.Select(static value => value.Name).ToHashSet(StringComparer.Ordinal);
         (StepNode Node, string Argument)[] lacked =
         [
-            .. steps.Where(step => isStrict || step.Node.With is null)
-                .SelectMany(static step => step.Callee.Parameters.Select(parameter => (step.Node, Argument: parameter.Name)))
+            .. steps.SelectMany(static step => step.Callee.Parameters.Select(parameter => (step.Node, Argument: parameter.Name)))
                 .Where(lack => lack.Node.With is { } with ? with.Entries.All(entry => entry.Key != lack.Argument) : !given.Contains(lack.Argument))
                 .DistinctBy(static lack => lack.Argument),
         ];
-        foreach (var name in values.Unused.Take(ComparedMax))
-        {
-            var (node, argument) = Array.Find(lacked, lack => LooksLike(name, lack.Argument));
-            if (node is not null || isStrict)
-            {
-                var shown = Suggestion.Shown(name);
-                var remedy = node is null ? $"remove it, or refer to it as '$in.{shown}'"
-                    : node.With is null ? $"did you mean '{argument}'? Step '{node.Id.Value}' would run without it"
-                    : $"{(name == argument ? "write it into the step." : $"did you mean '{argument}'?")} Step '{node.Id.Value}' takes only the arguments under its 'with'";
-                findings.Add(FindingCodes.UnusedValue, new Position($"in.{shown}", 1, 1), $"no step uses the value '{shown}'", remedy);
-                return false;
-            }
-        }
-
-        return true;
+        var (node, argument) = Array.Find(lacked, lack => LooksLike(name, lack.Argument));
+        var shown = Suggestion.Shown(name);
+        var hint = name == argument ? "write it into the step." : $"did you mean '{argument}'?";
+        var remedy = node is null ? $"remove it, or refer to it as '$in.{shown}'"
+            : node.With is null ? $"did you mean '{argument}'? Step '{node.Id.Value}' would run without it"
+            : $"{hint} Step '{node.Id.Value}' takes only the arguments under its 'with'";
+        findings.Add(FindingCodes.UnusedValue, new Position($"in.{shown}", 1, 1), $"no step uses the value '{shown}'", remedy);
+        return false;
     }
 
     /// <summary>Whether a name is an argument's in another spelling, shortened, with a small addition, or with another unit of time.</summary>

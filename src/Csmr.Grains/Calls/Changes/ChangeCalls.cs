@@ -21,7 +21,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? ga
 
     private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
         plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group =>
-            new GroupFeed(group.Id, plan.Followed[0].FollowsMoves, plan.Groups.Count(static one => one.IsFollowed), groups, clock));
+            new GroupFeed(group.Id, plan.Groups.Count(static one => one.IsFollowed), groups, clock));
 
     private readonly VerdictWait _verdicts = new(groups, clock);
 
@@ -39,7 +39,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? ga
     public async Task<InvocationReply> RunAsync(byte[] arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem)
-            || Follower.Create(request.Store.All, request.Store.FollowsMoves, request.Prefix, request.After) is not { } follower)
+            || Follower.Create(request.Store.All, request.Prefix, request.After) is not { } follower)
         {
             problem ??= ChangeRequest.NoId;
             return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message).ToInvocationReply();

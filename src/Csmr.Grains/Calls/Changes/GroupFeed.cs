@@ -9,7 +9,7 @@ namespace Csmr.Grains.Calls.Changes;
 /// prefix it has. Thread-safe.
 /// </summary>
 /// <param name="feeds">The feeds of this silo, which share its memory.</param>
-internal sealed class GroupFeed(GroupId group, bool followsMoves, int feeds, GroupClient groups, TimeProvider clock)
+internal sealed class GroupFeed(GroupId group, int feeds, GroupClient groups, TimeProvider clock)
 {
     private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(5);
 
@@ -34,7 +34,7 @@ internal sealed class GroupFeed(GroupId group, bool followsMoves, int feeds, Gro
         lock (_lock)
         {
             // If the copy ends within an entry, it cannot tell which change is the last one for this client.
-            var isWhole = !followsMoves || _history?.End.Left == 0;
+            var isWhole = _history?.End.Left == 0;
             return query.MissingFrom is null && isWhole && _history?.Read(query, static _ => []) is { Reset: null } page ? page : null;
         }
     }
@@ -96,7 +96,7 @@ internal sealed class GroupFeed(GroupId group, bool followsMoves, int feeds, Gro
     {
         while (GoesOn(out var after))
         {
-            var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax) { Moves = followsMoves ? new MovesQuery(group) : null };
+            var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax) { Moves = new MovesQuery(group) };
             var answer = (await groups.AskAsync(group, query.Pack(), Deadline.After(ReadLimit, clock), CancellationToken.None)).Outcome;
             var page = answer is { IsDone: true } ? ChangePage.Read(answer.Fields[0].AsJson()) : null;
             _isCutOff = answer is null;

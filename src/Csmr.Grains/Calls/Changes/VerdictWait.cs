@@ -19,12 +19,12 @@ internal sealed class VerdictWait(GroupClient groups, TimeProvider clock)
     public Task RunAsync(FollowedStore store, Deadline call, CancellationToken cancellationToken)
     {
         var deadline = Deadline.After(call.Left / 2 < WaitMax ? call.Left / 2 : WaitMax, clock);
-        return Task.WhenAll(store.All.Holders.Select(group => WaitAsync(group, store.FollowsMoves, deadline, cancellationToken)));
+        return Task.WhenAll(store.All.Holders.Select(group => WaitAsync(group, deadline, cancellationToken)));
     }
 
-    private async Task WaitAsync(GroupId group, bool followsMoves, Deadline deadline, CancellationToken cancellationToken)
+    private async Task WaitAsync(GroupId group, Deadline deadline, CancellationToken cancellationToken)
     {
-        var query = new ChangeQuery(null, "", null, 1) { Moves = followsMoves ? new MovesQuery(group) : null }.Pack();
+        var query = new ChangeQuery(null, "", null, 1) { Moves = new MovesQuery(group) }.Pack();
         long? beganMs = null;
         for (var pause = FirstPause; !deadline.IsOver; pause *= 2)
         {

@@ -1,6 +1,6 @@
 # CSMR1005 at 18:29
 # CSMR1005 at 19:29
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

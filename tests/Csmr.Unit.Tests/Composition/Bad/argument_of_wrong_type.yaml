@@ -1,6 +1,6 @@
 # CSMR1006 at 18:73
 # CSMR1006 at 19:52
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

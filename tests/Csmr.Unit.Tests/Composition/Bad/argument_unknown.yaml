@@ -1,5 +1,5 @@
 # CSMR1004 at 16:42
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -3,7 +3,7 @@
 # CSMR0103 at 20:41
 # CSMR1006 at 20:52
 # CSMR0103 at 21:18
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,5 +1,5 @@
 # CSMR0203 at 5:14
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 assemblies: [nowhere.dll]

@@ -1,5 +1,5 @@
 # CSMR1013 at 15:14
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,5 +1,5 @@
 # CSMR1010 at 28:57
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {accounts: {machine: kv}}

@@ -1,7 +1,7 @@
 # CSMR0105 at 17:24
 # CSMR0105 at 17:37
 # CSMR0105 at 17:53
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

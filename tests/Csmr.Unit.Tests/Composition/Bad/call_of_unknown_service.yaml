@@ -1,5 +1,5 @@
 # CSMR1001 at 16:34
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,6 +1,6 @@
 # CSMR0104 at 6:24
 # CSMR0104 at 6:43
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {durability: disc, consistency: eventual}

@@ -1,6 +1,6 @@
 # CSMR1002 at 7:20
 # CSMR0105 at 8:10
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -5,7 +5,7 @@
 # CSMR1006 at 28:52
 # CSMR1006 at 29:55
 # CSMR1008 at 30:46
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

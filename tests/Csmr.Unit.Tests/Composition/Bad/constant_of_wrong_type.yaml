@@ -1,7 +1,7 @@
 # CSMR1006 at 18:55
 # CSMR1006 at 18:65
 # CSMR1006 at 19:52
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,6 +1,6 @@
 # CSMR1010 at 17:55
 # CSMR1010 at 17:66
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -7,7 +7,7 @@
 # CSMR2008 at 22:98
 # CSMR2008 at 22:102
 # CSMR2008 at 22:106
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

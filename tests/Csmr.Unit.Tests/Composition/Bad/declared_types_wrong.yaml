@@ -5,7 +5,7 @@
 # CSMR0103 at 21:126
 # CSMR0102 at 21:137
 # CSMR1005 at 22:24
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

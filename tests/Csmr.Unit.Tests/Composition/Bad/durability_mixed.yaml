@@ -1,5 +1,5 @@
 # CSMR1309 at 8:3
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

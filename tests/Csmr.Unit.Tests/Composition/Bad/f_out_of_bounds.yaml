@@ -1,6 +1,6 @@
 # CSMR0107 at 6:15
 # CSMR0107 at 7:32
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {f: -1}

@@ -1,6 +1,6 @@
 # CSMR1006 at 13:20
 # CSMR1015 at 14:36
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -7,7 +7,7 @@
 # CSMR1105 at 52:7
 # CSMR1206 at 65:58
 # CSMR1015 at 69:62
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -1,6 +1,6 @@
 # CSMR2010 at 12:28
 # CSMR2010 at 14:24
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -1,5 +1,5 @@
 # CSMR0201 at 5:11
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 include: [include_itself.yaml]

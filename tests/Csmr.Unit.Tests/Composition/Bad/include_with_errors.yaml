@@ -2,7 +2,7 @@
 # CSMR1002 at parts/wrong.yaml:2:29
 # CSMR1104 at parts/wrong.yaml:3:11
 # CSMR1003 at parts/wrong.yaml:3:42
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 include: [parts/wrong.yaml]

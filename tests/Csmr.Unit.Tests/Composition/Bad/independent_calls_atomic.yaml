@@ -1,5 +1,5 @@
 # CSMR1107 at 18:31
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}, events: {machine: log}}

@@ -1,7 +1,7 @@
 # CSMR0101 at 6:23
 # CSMR0101 at 7:1
 # CSMR0101 at 9:24
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad, owner: me}
 service: {}

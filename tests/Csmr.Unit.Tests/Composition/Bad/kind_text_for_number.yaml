@@ -1,6 +1,6 @@
 # CSMR0103 at 6:15
 # CSMR0103 at 7:43
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {f: one}

@@ -7,7 +7,7 @@
 # CSMR0103 at 31:37
 # CSMR1006 at 34:19
 # CSMR0105 at 38:22
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}}

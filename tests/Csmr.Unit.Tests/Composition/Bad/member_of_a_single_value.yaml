@@ -1,6 +1,6 @@
 # CSMR1007 at 18:21
 # CSMR1007 at 18:45
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,6 +1,6 @@
 # CSMR1102 at 8:63
 # CSMR1102 at 8:77
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}}

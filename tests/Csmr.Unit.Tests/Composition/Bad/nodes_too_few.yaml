@@ -1,5 +1,5 @@
 # CSMR1303 at 7:12
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 nodes: [n1, n2, n3]

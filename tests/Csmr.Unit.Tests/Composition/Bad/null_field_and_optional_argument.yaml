@@ -1,7 +1,7 @@
 # CSMR1009 at 20:69
 # CSMR1009 at 21:54
 # CSMR1009 at 22:70
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

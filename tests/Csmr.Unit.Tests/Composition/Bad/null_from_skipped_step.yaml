@@ -1,5 +1,5 @@
 # CSMR1009 at 19:60
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,5 +1,5 @@
 # CSMR1003 at 14:7
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -9,9 +9,9 @@
 # CSMR1007 at 34:52
 # CSMR1008 at 35:51
 # CSMR1006 at 36:64
-# CSMR1006 at 38:52
+# CSMR1206 at 38:52
 # CSMR1206 at 40:52
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}, names: {machine: lock, partitions: {hash: {groups: 2}}}}
@@ -25,7 +25,7 @@ compose:
           - {id: got, call: store.get}
           - {id: a, call: store.add, with: {key: $in.key, amount: {$plus: [$in.amount, $in.text]}}}
           - {id: b, call: store.add, with: {key: $in.key, amount: {$plus: $in.amount}}}
-          - {id: c, call: store.add, with: {key: $in.key, amount: {$times: [$in.amount, 2]}}}
+          - {id: c, call: store.add, with: {key: $in.key, amount: {$modulo: [$in.amount, 2]}}}
           - {id: d, call: store.add, with: {key: $in.key, amount: {$negative: $in.amount, $plus: [1, 2]}}}
           - {id: e, call: store.add, with: {key: $in.key, amount: {$plus: [9223372036854775807, 1]}}}
           - {id: f, call: store.add, with: {key: $in.key, amount: {$negative: $got.value}}}

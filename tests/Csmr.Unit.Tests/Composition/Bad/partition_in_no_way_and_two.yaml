@@ -1,7 +1,7 @@
 # CSMR0108 at 12:7
 # CSMR0108 at 14:21
 # CSMR0101 at 15:46
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

@@ -1,5 +1,5 @@
 # CSMR1206 at 17:52
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,6 +1,6 @@
 # CSMR1204 at 10:27
 # CSMR1204 at 10:41
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

@@ -1,5 +1,5 @@
 # CSMR1104 at 12:16
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: log}, b: {machine: log}}

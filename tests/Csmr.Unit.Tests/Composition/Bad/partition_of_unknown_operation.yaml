@@ -1,6 +1,6 @@
 # CSMR1003 at 10:22
 # CSMR1004 at 10:38
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

@@ -1,5 +1,5 @@
 # CSMR1205 at 13:17
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: lock}, b: {machine: lock}, c: {machine: kv, partitions: {by: {get: key}, hash: {groups: 2}}}}

@@ -1,6 +1,6 @@
 # CSMR1207 at 10:12
 # CSMR1207 at 10:22
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

@@ -2,7 +2,7 @@
 # CSMR2007 at 11:75
 # CSMR2007 at 14:31
 # CSMR2007 at 14:59
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

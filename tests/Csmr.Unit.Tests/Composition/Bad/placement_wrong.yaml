@@ -2,7 +2,7 @@
 # CSMR1305 at 11:49
 # CSMR1306 at 12:34
 # CSMR1306 at 13:34
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 nodes: [n1, n2, n3, n4]

@@ -1,6 +1,6 @@
 # CSMR0103 at 11:21
 # CSMR0103 at 11:44
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

@@ -1,6 +1,6 @@
 # CSMR1203 at 11:16
 # CSMR1203 at 11:46
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: kv}, c: {machine: log}}

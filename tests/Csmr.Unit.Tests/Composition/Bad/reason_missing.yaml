@@ -1,7 +1,7 @@
 # CSMR1103 at 9:54
 # CSMR1103 at 9:73
 # CSMR1103 at 10:45
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}}

@@ -2,7 +2,7 @@
 # CSMR1008 at 20:65
 # CSMR1008 at 20:68
 # CSMR1008 at 20:74
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,7 +1,7 @@
 # CSMR1007 at 19:52
 # CSMR1007 at 20:70
 # CSMR1007 at 22:38
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

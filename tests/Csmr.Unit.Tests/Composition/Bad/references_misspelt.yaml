@@ -5,7 +5,7 @@
 # CSMR2009 at 22:84
 # CSMR2009 at 27:68
 # CSMR2009 at 28:36
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -2,7 +2,7 @@
 # CSMR1014 at 24:51
 # CSMR1007 at 30:83
 # CSMR1009 at 36:68
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}, events: {machine: log}}

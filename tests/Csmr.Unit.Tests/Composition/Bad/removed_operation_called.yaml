@@ -1,5 +1,5 @@
 # CSMR1011 at 18:49
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

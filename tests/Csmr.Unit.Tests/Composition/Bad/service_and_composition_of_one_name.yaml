@@ -1,5 +1,5 @@
 # CSMR0202 at 7:3
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}}

@@ -1,9 +1,8 @@
-# CSMR1307 at 10:31
-# CSMR1308 at 10:63
-# CSMR1308 at 11:47
-# CSMR1307 at 12:36
-# CSMR1102 at 13:16
-apiVersion: csmr/v1
+# CSMR1307 at 9:31
+# CSMR1308 at 9:63
+# CSMR1308 at 10:47
+# CSMR1307 at 11:36
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

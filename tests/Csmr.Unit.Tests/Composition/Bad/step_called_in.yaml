@@ -1,5 +1,5 @@
 # CSMR0105 at 16:22
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

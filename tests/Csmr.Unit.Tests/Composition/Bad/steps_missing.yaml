@@ -2,7 +2,7 @@
 # CSMR0106 at 18:22
 # CSMR1003 at 19:7
 # CSMR0108 at 19:31
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {consistency: independent}

@@ -1,7 +1,7 @@
 # CSMR0108 at 9:6
 # CSMR0108 at 10:7
 # CSMR0101 at 11:29
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}}

@@ -1,5 +1,5 @@
 # CSMR0101 at 6:24
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -1,5 +1,5 @@
 # CSMR0010 at 8:32
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

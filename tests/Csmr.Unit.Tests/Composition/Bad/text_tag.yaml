@@ -1,5 +1,5 @@
 # CSMR0005 at 6:20
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -1,5 +1,5 @@
 # CSMR0007 at 6:78
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services:

@@ -1,5 +1,5 @@
 # CSMR1105 at 10:7
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}}

@@ -1,5 +1,5 @@
 # CSMR1019 at 14:29
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 defaults: {onRefusal: undo}

@@ -8,7 +8,7 @@
 # CSMR1017 at 62:61
 # CSMR1007 at 67:119
 # CSMR1006 at 68:84
-apiVersion: csmr/v2
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {store: {machine: kv}, other: {machine: kv}, locks: {machine: lock}}

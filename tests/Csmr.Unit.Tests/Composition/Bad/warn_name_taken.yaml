@@ -1,6 +1,7 @@
-# CSMR2016 at 6:17
-apiVersion: csmr/v2
+# CSMR2016 at 6:45
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {locks: {machine: lock}, members: {machine: registry}}
-expose: [locks, members]
+compose: {api: {add: [{from: locks}, {from: members}]}}
+expose: [api]

@@ -1,6 +1,6 @@
 # CSMR2003 at 6:1
 # CSMR2004 at 6:29
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 nodes: [n1, n2, n3, n4, n5, n6]
@@ -11,5 +11,5 @@ services:
   s3: {machine: counter, placement: {nodes: [n1, n2, n3]}}
   s5: {machine: prng, placement: {nodes: [n3, n4, n5]}}
 compose:
-  api: {add: [{from: s0}, {from: s1}, {from: s2}, {from: s3, only: [add], rename: {add: count}}, {from: s5, only: [next]}]}
+  api: {add: [{from: s0}, {from: s1}, {from: s2}, {from: s3, only: [add], rename: {add: hit}}, {from: s5, only: [next]}]}
 expose: [api]

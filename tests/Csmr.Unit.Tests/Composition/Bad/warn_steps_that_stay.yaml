@@ -1,8 +1,9 @@
-# CSMR2013 at 14:31
-# CSMR2013 at 25:54
-apiVersion: csmr/v1
+# CSMR2013 at 15:31
+# CSMR2013 at 26:54
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
+defaults: {onRefusal: keep}
 services: {store: {machine: kv}, other: {machine: kv}, audit: {machine: log}}
 compose:
   inner:

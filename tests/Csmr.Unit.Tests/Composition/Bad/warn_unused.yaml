@@ -1,5 +1,5 @@
 # CSMR2002 at 7:3
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 services: {a: {machine: kv}, b: {machine: log}}

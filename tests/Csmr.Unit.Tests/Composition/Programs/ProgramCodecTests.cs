@@ -1,4 +1,3 @@
-using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
@@ -18,7 +17,7 @@ public sealed class ProgramCodecTests
 
             Assert.Equal(bytes, read.ToBytes());
             Assert.Equal(program.Level, read.Level);
-            Assert.InRange(program.Level, Levels.First, call.Plan.ExposeIn(ApiVersion.Newest).Level);
+            Assert.InRange(program.Level, Levels.First, call.Plan.Expose().Level);
             Assert.Equal(bytes, CompositeCall.Of(call.Plan, call.Arguments).Program.ToBytes());
             Assert.Equal(program.Steps.Select((_, step) => program.IsFirstPhase(step)), read.Steps.Select((_, step) => read.IsFirstPhase(step)));
             Assert.Equal(program.Steps.Select((_, step) => string.Join(' ', program.AwaitedBy(step))), read.Steps.Select((_, step) => string.Join(' ', read.AwaitedBy(step))));

@@ -35,6 +35,7 @@ public sealed class ProgramRunTests
     {
         var plan = Operation("""
               put:
+                in: {key: string, value: json}
                 steps:
                   - {id: put, call: store.put}
                   - {id: entry, call: audit.append, with: {entry: {put: $in.key}}}
@@ -163,10 +164,10 @@ public sealed class ProgramRunTests
     private static OperationPlan Operation(string operation)
     {
         var result = ShippedCompiler.CompileText($"""
-            apiVersion: csmr/v1
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {"{name: test}"}
-            defaults: {"{consistency: independent}"}
+            defaults: {"{consistency: independent, onRefusal: keep}"}
             services: {"{store: {machine: kv, settings: {valueBytesMax: 10}}, audit: {machine: log}, locks: {machine: lock}}"}
             compose:
               api:

@@ -8,9 +8,10 @@ namespace Csmr.Unit.Tests.Composition.Programs;
 public sealed class StoredProgramTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: stored}
+        defaults: {onRefusal: keep}
         services:
           store: {machine: kv, settings: {valueBytesMax: 100}}
           audit: {machine: log}
@@ -20,6 +21,7 @@ public sealed class StoredProgramTests
             extend: store
             operations:
               put:
+                in: {key: string, value: json}
                 steps:
                   - {id: put, call: store.put}
                   - {id: entry, call: audit.append, with: {entry: {key: $in.key, version: $put.version}}}

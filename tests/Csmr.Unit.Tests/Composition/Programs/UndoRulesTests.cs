@@ -7,9 +7,10 @@ namespace Csmr.Unit.Tests.Composition.Programs;
 public sealed class UndoRulesTests
 {
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: undo}
+        defaults: {onRefusal: keep}
         services:
           store: {machine: kv, settings: {valueBytesMax: 100}}
           other: {machine: kv, settings: {valueBytesMax: 100}}
@@ -37,7 +38,7 @@ public sealed class UndoRulesTests
                   - {id: got, call: store.get}
                   - {id: entry, call: audit.append, with: {entry: $in.key}}
                   - {id: put, call: other.put, with: {key: $in.key, value: $got.value}, when: {not: {equals: [$got.value, null]}}}
-                  - {id: after, call: locks.acquire, with: {key: $in.key, owner: o}}
+                  - {id: after, call: locks.release, with: {key: $in.key, token: 1}}
                 return: $after.ok
               wrapped:
                 in: {key: string, value: json}
@@ -108,6 +109,7 @@ public sealed class UndoRulesTests
         static string Times(int count, int phase) => string.Concat(Enumerable.Repeat($" {phase}", count));
         Assert.Equal(
             [
+                "guarded-config.unset 1 1 2", "hashed.delete-all 1 1 1 2 2 2", "hashed.delete-many 1 1 1 2 2 2",
                 "orleans.delete-all 1 1 1 2 2 2", "orleans.delete-many 1 1 1 2 2 2", $"orleans.grain-save 1{Times(16, 2)}{Times(16, 1)}",
                 "payments.transfer 1 1 2", "rate-limits.admit 1 1", "sharded.swap 1 1 1 1", "sharded.transfer 1 1",
             ],

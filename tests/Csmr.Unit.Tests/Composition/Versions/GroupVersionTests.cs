@@ -16,22 +16,19 @@ public sealed class GroupVersionTests
               both:
                 in: {key: string, value: json, seconds: {type: long, optional: true}}
                 steps:
-                  - {id: one, call: store.put, with: {key: $in.key, value: $in.value, SECONDS}}
+                  - {id: one, call: store.put, with: {key: $in.key, value: $in.value, seconds: $in.seconds}}
                   - {id: two, call: parts.put, with: {key: $in.key, value: $in.value}}
                 return: $one.version
         expose: [api]
         """;
 
-    private static readonly Plan First = ApiVersionTests.Plan("csmr/v1", Text.Replace(", SECONDS", "", StringComparison.Ordinal).Replace(", seconds: {type: long, optional: true}", "", StringComparison.Ordinal));
-    private static readonly Plan Second = ApiVersionTests.Plan("csmr/v2", Text.Replace("SECONDS", "seconds: $in.seconds", StringComparison.Ordinal));
+    private static readonly Plan Plan = ApiVersionTests.Plan(Text);
 
     [Fact]
-    public void Program_WithoutYoungerArguments_IsThatOfTheFirstVersion()
+    public void Program_WithoutYoungerArguments_LeavesThemOut()
     {
-        var (then, now) = (Run(First, "both"), Run(Second, "both"));
-
-        Assert.Equal(then.Call.Program.ToBytes(), now.Call.Program.ToBytes());
-        Assert.NotEqual(then.Call.Program.ToBytes(), Run(Second, "both", 5).Call.Program.ToBytes());
+        Assert.Equal(2, Run(Plan, "both").Call.Program.Steps[0].Arguments.Count);
+        Assert.Equal(3, Run(Plan, "both", 5).Call.Program.Steps[0].Arguments.Count);
     }
 
     /// <summary>What a replica makes of the program, and reads as an invocation: at the first version it knows nothing of the younger argument.</summary>
@@ -40,7 +37,7 @@ public sealed class GroupVersionTests
     [InlineData(5, false)]
     public void Program_AtAGroupOfTheFirstVersion_IsReadWhereItTakesNothingYounger(int? seconds, bool isRead)
     {
-        var program = CompositeProgram.Read(Run(Second, "both", seconds).Call.Program.ToBytes());
+        var program = CompositeProgram.Read(Run(Plan, "both", seconds).Call.Program.ToBytes());
         Assert.True(new ProgramRun(program).TryDecide(0, out var turn));
         var writer = new WireWriter();
         Invocation.Pack(writer, program.Steps[0].Operation, turn.Arguments);
@@ -52,7 +49,7 @@ public sealed class GroupVersionTests
     [Fact]
     public void Invocation_OfAStepWithoutYoungerArguments_HasAllOfThem()
     {
-        var run = Run(Second, "both");
+        var run = Run(Plan, "both");
 
         Assert.True(run.TryNext(out var step));
         Assert.Equal(3, step.Invocation.Arguments.Length);
@@ -62,18 +59,17 @@ public sealed class GroupVersionTests
     [Fact]
     public void Versions_OfACall_AreThoseOfWhatItGives()
     {
-        Assert.Empty(Run(First, "put").Versions);
-        Assert.Empty(Run(Second, "put").Versions);
-        Assert.Equal([Of("store")], Run(Second, "put", 5).Versions);
-        Assert.Equal([Of("store")], Run(Second, "list").Versions);
-        Assert.Empty(Run(Second, "both").Versions);
-        Assert.Equal([Of("store")], Run(Second, "both", 5).Versions);
+        Assert.Empty(Run(Plan, "put").Versions);
+        Assert.Equal([Of("store")], Run(Plan, "put", 5).Versions);
+        Assert.Equal([Of("store")], Run(Plan, "list").Versions);
+        Assert.Empty(Run(Plan, "both").Versions);
+        Assert.Equal([Of("store")], Run(Plan, "both", 5).Versions);
     }
 
     [Fact]
     public void Versions_OfAStepWhoseNewFieldDecides_AreTaken()
     {
-        var plan = ApiVersionTests.Plan("csmr/v2", """
+        var plan = ApiVersionTests.Plan("""
             services: {a: {machine: shelf}, b: {machine: shelf}, c: {machine: shelf}}
             compose:
               api:
@@ -96,9 +92,9 @@ public sealed class GroupVersionTests
     [Fact]
     public void OfferedAt_AGroupThatHasNotReachedTheVersion_LacksWhatAlwaysTakesIt()
     {
-        Assert.Equal(["both", "get", "put"], Second.GetOffered(static _ => 1).Operations.Select(static operation => operation.Name));
-        Assert.Equal(["both", "get", "list", "put"], Second.GetOffered(static group => group.Name == "store" ? 7 : 1).Operations.Select(static operation => operation.Name));
-        Assert.Equal((1, 7), (First.Operations.Max(static operation => operation.VersionMax), Second.Operations.Max(static operation => operation.VersionMax)));
+        Assert.Equal(["both", "get", "put"], Plan.GetOffered(static _ => 1).Operations.Select(static operation => operation.Name));
+        Assert.Equal(["both", "get", "list", "put"], Plan.GetOffered(static group => group.Name == "store" ? 7 : 1).Operations.Select(static operation => operation.Name));
+        Assert.Equal(7, Plan.Operations.Max(static operation => operation.VersionMax));
     }
 
     private static GroupVersion Of(string group) => new(new GroupId(group), 7);

@@ -1,7 +1,7 @@
 namespace Csmr.Unit.Tests.Composition.Versions;
 
-/// <summary>A built-in machine that got an operation, an argument, a field, a refusal and a setting at level 7; or that is new there as a whole.</summary>
-internal sealed class ShelfMachine(string name = "shelf", bool isNew = false, bool isPartOfPlatform = true) : IStateMachineType
+/// <summary>A built-in machine that got an operation, an argument, a field, a refusal and a setting at level 7.</summary>
+internal sealed class ShelfMachine(string name = "shelf", bool isPartOfPlatform = true) : IStateMachineType
 {
     private const int Younger = 7;
 
@@ -13,7 +13,6 @@ internal sealed class ShelfMachine(string name = "shelf", bool isNew = false, bo
             {
                 Name = "get",
                 Summary = "Reads a thing.",
-                Since = isNew ? Younger : MachineDefinition.FirstVersion,
                 Access = OperationAccess.Read,
                 Parameters = [ParameterDefinition.Key("key", "The key.")],
                 Fields = [new FieldDefinition("value", ValueType.Json, "The thing.", true)],
@@ -23,7 +22,6 @@ internal sealed class ShelfMachine(string name = "shelf", bool isNew = false, bo
             {
                 Name = "put",
                 Summary = "Stores a thing.",
-                Since = isNew ? Younger : MachineDefinition.FirstVersion,
                 Access = OperationAccess.Update,
                 Parameters =
                 [

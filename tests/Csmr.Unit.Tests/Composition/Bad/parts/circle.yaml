@@ -1,4 +1,4 @@
-apiVersion: csmr/v1
+apiVersion: csmr/v3
 kind: Composition
 metadata: {name: bad}
 include: [../include_circle.yaml]
