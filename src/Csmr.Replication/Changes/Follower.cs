@@ -22,6 +22,7 @@ public sealed class Follower
     public const string Now = "now";
 
     private const int LimitMin = 16;
+    private const int ValueBytesMax = ChangeQuery.LimitMax << 10;
     private const int None = -1;
     private const byte IdFormat = 2;
 
@@ -42,6 +43,7 @@ public sealed class Follower
 
     // Of the present answer.
     private bool _isPlacing, _isAtEnd, _isReset;
+    private long _valueBytes;
 
     private Follower(StoreGroups store, string prefix)
     {
@@ -198,7 +200,7 @@ public sealed class Follower
         }
     }
 
-    /// <summary>Asks each group once, and again while the client has few events and is known to be behind.</summary>
+    /// <summary>Asks each group once, and again while the client has few, small events and is known to be behind.</summary>
     private IEnumerable<(int Group, ChangeQuery Query)> Follow()
     {
         for (var goesOn = !_isReset; goesOn;)
@@ -210,7 +212,8 @@ public sealed class Follower
                 isBehind |= !_isAtEnd;
             }
 
-            goesOn = EventCount < LimitMin && (!IsSynced || (isBehind && !before.SequenceEqual(Positions)));
+            var hasRoom = EventCount < LimitMin && _valueBytes < ValueBytesMax;
+            goesOn = hasRoom && (!IsSynced || (isBehind && !before.SequenceEqual(Positions)));
         }
     }
 
@@ -298,6 +301,7 @@ public sealed class Follower
         if (change.Kind == ChangeKind.Put)
         {
             _answer.Member("value").Raw(change.Value.Span);
+            _valueBytes += change.Value.Length;
         }
 
         _answer.Member("version").Number(change.Version);
