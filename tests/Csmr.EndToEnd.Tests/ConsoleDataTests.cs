@@ -232,20 +232,12 @@ public sealed class ConsoleDataTests(ConsoleServer server)
         });
         var page = await server.OpenAsync("#/data/parcels", width: 360);
 
-        // A group below level 8 has no pages.
-        var newer = new Regex("/data/(.*-v3|find-job)$");
-        await page.RouteAsync(newer, static route => route.FulfillAsync(new() { Status = 404, Body = """{"code": "not-enabled"}""" }));
         await page.ClickAsync("tbody button >> text=mail");
         await page.ClickAsync(".jobs th button >> nth=0");
         await Expect(page.Locator(".whole pre")).ToContainTextAsync(["anna@example.org", "at Mailer.Send()"]);
         Assert.True((await page.Locator(".whole pre").First.BoundingBoxAsync())!.Width > 250);
         Assert.Equal(0, await page.EvaluateAsync<int>("document.documentElement.scrollWidth - innerWidth"));
         await page.GoBackAsync();
-        await Expect(page.Locator("main")).ToContainTextAsync("Only the oldest 100 of 130 jobs are shown.");
-
-        await page.UnrouteAsync(newer);
-        await page.ClickAsync("text=All queues");
-        await page.ClickAsync("tbody button >> text=mail");
         await page.ClickAsync("text=Show 100 more");
         await Expect(page.Locator(".jobs tbody th")).ToHaveCountAsync(130);
         await page.ClickAsync("text=Put back >> nth=120");

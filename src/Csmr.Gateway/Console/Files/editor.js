@@ -5,7 +5,6 @@ import { fits, parse, show, showName, sizeOf } from './json.js';
 import { readItem } from './lists.js';
 import { Part, count, distance, facts, moment, size } from './parts.js';
 import { ask, tell } from './question.js';
-import { isMissing } from './reader.js';
 
 const ttlSecondsMax = 31_536_000;
 
@@ -97,9 +96,7 @@ class Editor extends Part {
     const readValue = async () => reader.can('get') ? reader.search('get', { key }, answer => answer.version !== null, group)
       : readItem(reader, key).then(item => ({ result: item?.value, version: item?.version }));
 
-    // Before the end of an upgrade from the first release, a group has no operation 'expiry', and no key expires.
-    const readExpiry = async () => !reader.can('expiry') ? {}
-      : reader.search('expiry', { key }, answer => answer.result, group).catch(cause => isMissing(cause) ? {} : Promise.reject(cause));
+    const readExpiry = async () => reader.can('expiry') ? reader.search('expiry', { key }, answer => answer.result, group) : {};
     const [{ result, version }, { expiresAtMs }] = await Promise.all([readValue(), readExpiry()]);
     return makeState(result, version ?? undefined, expiresAtMs ?? undefined);
   }

@@ -2,7 +2,6 @@
 import { html, nothing } from './lit.js';
 import { brief, isNumber, membersOf, showName } from './json.js';
 import { Part, count, distance, moment, some } from './parts.js';
-import { isMissing } from './reader.js';
 
 const columnsMax = 40;
 const callsAtFirst = 5;
@@ -52,7 +51,7 @@ class LaterCalls extends Part {
   async #read(item) {
     const { result, fault } = await this.reader
       .search('entity--later-calls', { key: item.key }, answer => answer.result.length > 0, item.group)
-      .catch(cause => ({ fault: isMissing(cause) ? 'They appear when the upgrade is finished.' : cause.message }));
+      .catch(cause => ({ fault: cause.message }));
     if (item === this.item) {
       this.calls = result;
       this.fault = fault;

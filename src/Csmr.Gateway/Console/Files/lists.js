@@ -1,5 +1,4 @@
 // Reads the data of a store a page at a time, or one item of it.
-import { isMissing } from './reader.js';
 
 export const pageOf = 100;
 
@@ -121,7 +120,7 @@ export async function readItem(reader, key) {
   }
 
   const page = reader.can(list) && await readPage(reader, key)
-    .catch(cause => reader.can(one) && (isMissing(cause) || isMoved(cause)) ? undefined : Promise.reject(cause));
+    .catch(cause => reader.can(one) && isMoved(cause) ? undefined : Promise.reject(cause));
   if (page) {
     return page.items.find(item => item.key === key);
   }

@@ -5,7 +5,6 @@ import { showName } from './json.js';
 import { readItem } from './lists.js';
 import { Part, count, facts, listSome, moment, some } from './parts.js';
 import { ask, tell } from './question.js';
-import { isMissing } from './reader.js';
 
 /** The end of a lease in words. @param {{ expiresAtMs?: unknown }} holder */
 export const describeLease = ({ expiresAtMs }) => expiresAtMs ? `ends at ${moment(Number(expiresAtMs))}` : 'until it is released';
@@ -29,8 +28,7 @@ class Lock extends Part {
   /** Without the operation 'claims', the page shows the oldest holder. */
   async #readClaims() {
     const [{ reader }, { group, key }] = [this.view, this.item];
-    const claims = reader.can('claims') && await reader.search('claims', { key }, answer => answer.result.length > 0, group)
-      .catch(cause => isMissing(cause) ? undefined : Promise.reject(cause));
+    const claims = reader.can('claims') && await reader.search('claims', { key }, answer => answer.result.length > 0, group);
     if (claims) {
       return claims;
     }

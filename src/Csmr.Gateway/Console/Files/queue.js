@@ -1,6 +1,5 @@
 // Reads one queue, or one job of it.
 import { gatewayTime, read } from './api.js';
-import { isMissing } from './reader.js';
 import { readSettings } from './settings.js';
 import { readWorkers } from './workers.js';
 
@@ -10,7 +9,7 @@ export const stepMs = 20_000;
 // The chart has an hour. It has less if the gateways have measured for a shorter time, but at least five minutes.
 const [stepCount, stepCountMin] = [180, 16];
 
-/** Reads a page of the dead jobs or of the others. Below level 8, a group has no pages and gives only the oldest jobs. @param {'dead' | 'peek'} operation */
+/** Reads a page of the dead jobs or of the others. @param {'dead' | 'peek'} operation */
 export async function readJobs(reader, group, operation, queue, after) {
   const { result = [], reasons, next, group: found } = reader.can(operation)
     ? await reader.search(operation, { queue, after }, answer => answer.result.length > 0, group) : {};
@@ -60,8 +59,7 @@ export async function readJob(reader, queue, number) {
   }
 
   const job = BigInt(number);
-  const found = reader.can('find-job') && await reader.search('find-job', { queue, job }, answer => answer.result !== null)
-    .catch(cause => isMissing(cause) ? undefined : Promise.reject(cause));
+  const found = reader.can('find-job') && await reader.search('find-job', { queue, job }, answer => answer.result !== null);
   if (found) {
     return found.result === null ? undefined : { ...found, job: number, state: found.result };
   }

@@ -55,8 +55,7 @@ class Queues extends Listing {
     const { queue, exposed } = this;
     const { stats, dead, peek, settings, lengths, workers } = queue ?? {};
     const find = event => { event.preventDefault(); location.hash = this.addressOf(name, new FormData(event.target).get('job').trim()); };
-    const redriveAll = () => this.run('redrive-all', { queue: name }, ({ isWhole }) =>
-      isWhole === false ? 'The queue is full. Some jobs are still dead' : 'The dead jobs are ready again');
+    const redriveAll = () => this.run('redrive-all', { queue: name }, () => 'The dead jobs are ready again');
     const purge = (isDead, label) => exposed.find('purge') ? html`<button class="plain danger" @click=${() => this.#purge(isDead)}>${label}</button>` : nothing;
     return html`<div class="panel"><div class="tools">
         <div class="path"><a href=${this.addressOf()}>All queues</a><h2 class="name">${showName(name)}</h2></div>

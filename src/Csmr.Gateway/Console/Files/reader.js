@@ -2,13 +2,10 @@
 import { read, uniqueName } from './api.js';
 import { parse, write } from './json.js';
 
-// These operations show more in their version for csmr/v3. A group has that version from level 8 on.
+// In a group, the names of these operations end in -v3.
 const replaced = ['peek', 'dead', 'schedules'];
 
 const post = (path, values) => read(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: write(values) }, parse);
-
-/** Whether a group does not have an operation yet. @param {any} cause */
-export const isMissing = cause => ['not-enabled', 'unknown-operation'].includes(cause.body?.code) || cause.status === 404;
 
 export class Reader {
   /** @param {any} me the document of /v1/me @param {any[]} operations @param {{ groups: string[], homes: string[] }} store */
@@ -51,9 +48,8 @@ export class Reader {
       return post(`/v1/services/${operation.service}/${operation.name}`, Object.fromEntries(known));
     }
 
-    const ask = (name, given) => post(`/v1/groups/${encodeURIComponent(group)}/data/${name}${at && `?at=${encodeURIComponent(at)}`}`, given);
-    return !replaced.includes(own) ? ask(own, values) : ask(`${own}-v3`, values).catch(cause =>
-      isMissing(cause) ? ask(own, own === 'schedules' ? values : { ...values, after: undefined }) : Promise.reject(cause));
+    const name = replaced.includes(own) ? `${own}-v3` : own;
+    return post(`/v1/groups/${encodeURIComponent(group)}/data/${name}${at && `?at=${encodeURIComponent(at)}`}`, values);
   }
 
   /**

@@ -7,7 +7,6 @@ import { Listing, idOf } from './listing.js';
 import { pageOf, readPage } from './lists.js';
 import { count, distance, facts, moment, some } from './parts.js';
 import { ask } from './question.js';
-import { isMissing } from './reader.js';
 
 const missedTimes = { once: 'one run for all of them', all: 'one run for each', skip: 'skipped' };
 
@@ -37,9 +36,7 @@ class Schedules extends Listing {
   }
 
   async refresh() {
-    // Before level 8, a group cannot list its queues. The user types a name then.
-    const list = () => readPage(this.reader, '').catch(cause => isMissing(cause) ? { items: [], isMore: true } : Promise.reject(cause));
-    await this.readNewest(() => this.mayList ? list() : Promise.resolve({ items: [], isMore: true }), queues => { this.queues = queues; });
+    await this.readNewest(() => this.mayList ? readPage(this.reader, '') : Promise.resolve({ items: [], isMore: true }), queues => { this.queues = queues; });
     if (!this.fault) {
       this.queue = this.parts[0] ?? this.queues?.items[0]?.key;
       await this.load();

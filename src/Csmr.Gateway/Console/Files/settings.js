@@ -3,7 +3,6 @@ import { html, nothing } from './lit.js';
 import { showName } from './json.js';
 import { count, size } from './parts.js';
 import { ask } from './question.js';
-import { isMissing } from './reader.js';
 
 const all = [
   { name: 'attemptsMax', word: 'Attempts', label: 'The attempts before a job is dead', show: count },
@@ -15,11 +14,10 @@ const all = [
 
 const findOwn = ({ result, defaults }, name) => result[name] === defaults[name] ? undefined : result[name];
 
-/** Reads them; undefined if the caller may not, and below level 9. @param {string} [group] the queue's group, if it is known */
+/** Reads them; undefined if the caller may not. @param {string} [group] the queue's group, if it is known */
 export async function readSettings(reader, group, queue) {
   return !reader.can('queue-settings') ? undefined
-    : reader.search('queue-settings', { queue }, answer => all.some(({ name }) => findOwn(answer, name)), group)
-      .catch(cause => isMissing(cause) ? undefined : Promise.reject(cause));
+    : reader.search('queue-settings', { queue }, answer => all.some(({ name }) => findOwn(answer, name)), group);
 }
 
 /** @param {any} settings from readSettings @param {(() => void) | undefined} change */
