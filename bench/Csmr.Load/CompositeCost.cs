@@ -28,7 +28,7 @@ public static class CompositeCost
     private const int Keys = 1_000;
 
     private const string Manifest = """
-        apiVersion: csmr/v2
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: cost, version: 1}
         nodes: [n1, n2, n3]
@@ -164,9 +164,9 @@ public static class CompositeCost
         }
     }
 
-    /// <summary>Measures this build and one that rolls no steps back, in turn. Both servers run all the time, and are warm before the first round.</summary>
+    /// <summary>Measures this build and another one, in turn. Both servers run all the time, and are warm before the first round.</summary>
     /// <param name="options">How.</param>
-    /// <param name="other">The folder of the other build of the server. It gets the manifest as <c>csmr/v1</c>.</param>
+    /// <param name="other">The folder of the other build of the server.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>A table in Markdown.</returns>
     public static async Task<string> CompareAsync(CostOptions options, string other, CancellationToken cancellationToken)
@@ -174,7 +174,7 @@ public static class CompositeCost
         ArgumentNullException.ThrowIfNull(options);
         using var directory = new TemporaryDirectory();
         await using var ours = await StartAsync("ours", null, Manifest);
-        await using var theirs = await StartAsync("theirs", other, Manifest.Replace("csmr/v2", "csmr/v1", StringComparison.Ordinal).Replace("onRefusal: keep", "", StringComparison.Ordinal));
+        await using var theirs = await StartAsync("theirs", other, Manifest);
         await Task.WhenAll(ours.WaitReadyAsync(cancellationToken), theirs.WaitReadyAsync(cancellationToken));
         using RestLoop one = new(ours.Http.BaseAddress!), two = new(theirs.Http.BaseAddress!);
         foreach (var loop in new[] { one, two })

@@ -9,7 +9,7 @@ var rounds = new Option<int>("--rounds") { Description = "How often each is take
 var clients = new Option<int>("--clients") { Description = "Clients of the measurements of throughput.", DefaultValueFactory = static _ => 32 };
 var output = new Option<FileInfo?>("--out") { Description = "A file for the table, in Markdown." };
 var only = new Option<string[]>("--only") { Description = "Take only rows whose names contain a text.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = static _ => [] };
-var other = new Option<DirectoryInfo?>("--other") { Description = "The folder of a build of Csmr.Server that rolls no steps back. The main rows are measured at both builds in turn." };
+var other = new Option<DirectoryInfo?>("--other") { Description = "The folder of another build of Csmr.Server. The main rows are measured at both builds in turn." };
 var composite = new Command("composite", "What atomic calls cost beside plain and independent ones: one server process, durable data, REST on loopback.") { seconds, rounds, clients, only, other, output };
 composite.SetAction(async (result, cancellation) =>
 {

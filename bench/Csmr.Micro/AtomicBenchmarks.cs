@@ -20,7 +20,7 @@ public class AtomicBenchmarks
     private const int MessageBytesMax = 256 << 10;
 
     private const string Manifest = """
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: micro, version: 1}
         nodes: [n1, n2, n3]

@@ -182,7 +182,7 @@ public sealed class Comparison
 
     private async Task RedisAsync()
     {
-        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Plain, _log, apiVersion: "csmr/v2", cancellationToken: _cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Plain, _log, cancellationToken: _cancellation);
         await using var redis = new RedisSystem();
         await redis.StartAsync(_cancellation);
         await using var ours = new CsmrOrleans(await csmr.ConnectToLeaderAsync("store"), "CSMR");
@@ -191,7 +191,7 @@ public sealed class Comparison
 
     private async Task RabbitAsync()
     {
-        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Queue, _log, apiVersion: "csmr/v2", cancellationToken: _cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Queue, _log, cancellationToken: _cancellation);
         await using var rabbit = new RabbitSystem();
         await rabbit.StartAsync(_cancellation);
         await using var ours = new CsmrOrleans(await csmr.ConnectToLeaderAsync("api"), "CSMR");

@@ -24,7 +24,7 @@ internal sealed class EntityFigures(Contest contest, Results results, Action<str
 
     public async Task MeasureAsync()
     {
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, apiVersion: "csmr/v3", cancellationToken: cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, cancellationToken: cancellation);
         await using var client = await csmr.ConnectToLeaderAsync("accounts");
         await MeasureSpeedAsync(csmr, client);
         await MeasureMemoryAsync(csmr, client);

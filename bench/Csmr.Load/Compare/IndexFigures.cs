@@ -32,7 +32,7 @@ internal sealed class IndexFigures(Contest contest, Results results, Action<stri
 
     private async Task MeasureClusterAsync()
     {
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, place: null, "csmr/v3", cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, place: null, cancellation);
         await using var client = await csmr.ConnectToLeaderAsync("few");
         var indexed = new Orders("10,000 orders with an index", "few", client);
         var plain = new Orders("10,000 orders without one", "plain", client);

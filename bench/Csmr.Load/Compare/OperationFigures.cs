@@ -47,7 +47,7 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
 
     public async Task MeasureAsync()
     {
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, apiVersion: "csmr/v3", cancellationToken: cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, cancellationToken: cancellation);
         await using var client = await csmr.ConnectToLeaderAsync("wallets.0");
         await MeasureTransfersAsync(csmr, client);
         await MeasureJobsAsync(csmr, client);

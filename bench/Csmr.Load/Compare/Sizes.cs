@@ -35,7 +35,7 @@ public sealed class Sizes
     public static async Task MeasureAsync(ContestOptions options, Results results, Action<string> log, CancellationToken cancellationToken)
     {
         var roomy = new Place { Environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["CSMR_CONNECTIONS"] = "30000", ["CSMR_REQUESTS_AT_ONCE"] = "30000" } };
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, roomy, "csmr/v2", cancellationToken);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, roomy, cancellationToken);
         await using var client = await csmr.ConnectAsync();
         var sizes = new Sizes(client);
         foreach (var factor in Factors)

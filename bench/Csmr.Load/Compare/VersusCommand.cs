@@ -37,10 +37,8 @@ public static class VersusCommand
                 new ContestOptions(result.GetValue(pairs), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(clients)!), await Machine.FindAsync(), Results.Empty, static _ => { });
             var hasPairs = result.GetValue(atomic)
                 || Array.Exists(result.GetValue(loads)!, static load => load.EndsWith(Loads.Pair.Name, StringComparison.Ordinal));
-            var (composition, apiVersion) = result.GetValue(messages)
-                ? (MessageVersus.Composition, "csmr/v3")
-                : (hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain, "csmr/v1");
-            await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, place: null, apiVersion, cancellation);
+            var composition = result.GetValue(messages) ? MessageVersus.Composition : hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain;
+            await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, place: null, cancellation);
             if (result.GetValue(hold))
             {
                 await HoldAsync(contest, first, result.GetValue(loads)!, cancellation);
@@ -48,7 +46,7 @@ public static class VersusCommand
             }
 
             var place = PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []);
-            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, place, apiVersion, cancellation);
+            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, place, cancellation);
             if (result.GetValue(messages))
             {
                 await MessageVersus.MeasureAsync(contest, first, second);

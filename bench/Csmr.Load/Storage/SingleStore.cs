@@ -31,8 +31,6 @@ internal sealed class SingleStore(CancellationToken cancellation) : IAsyncDispos
         expose: [store]
         """;
 
-    public string ApiVersion { get; init; } = "csmr/v2";
-
     public ServerProcess Server => _server!;
 
     public string DataDirectory => _folder.Sub("data");
@@ -57,7 +55,7 @@ internal sealed class SingleStore(CancellationToken cancellation) : IAsyncDispos
     public async Task<BackTime> StartAsync(string build, params string[] flags)
     {
         await StopAsync();
-        var manifest = $"apiVersion: {ApiVersion}\nkind: Composition\nmetadata: {{name: restart, version: 1}}\nnodes: [n1]\n{Composition}";
+        var manifest = $"apiVersion: csmr/v3\nkind: Composition\nmetadata: {{name: restart, version: 1}}\nnodes: [n1]\n{Composition}";
         await File.WriteAllTextAsync(_folder.Sub("csmr.yaml"), manifest, cancellation);
         var watch = Stopwatch.StartNew();
         string[] usual = ["--manifest", _folder.Sub("csmr.yaml"), "--data", _folder.Sub("data"), "--urls", Url.OriginalString];

@@ -76,7 +76,7 @@ public sealed class StorageFigures
     }
 
     private static string Manifest(IReadOnlyList<string> nodes) => $$"""
-        apiVersion: csmr/v1
+        apiVersion: csmr/v3
         kind: Composition
         metadata: {name: storage, version: 1}
         nodes: [{{string.Join(", ", nodes)}}]

@@ -21,7 +21,6 @@ internal sealed class LargeServer : ILoadSystem
         Store = new SingleStore(cancellation)
         {
             Place = _limit.Place,
-            ApiVersion = "csmr/v3",
             Composition = $$"""
                 assemblies: ['{{CostlyAssembly.File}}']
                 services:

@@ -40,7 +40,7 @@ internal sealed class ParallelExecution(ContestOptions options, Results results,
     public async Task MeasureAsync(CancellationToken cancellation)
     {
         var contest = new Contest(options, await Machine.FindAsync(), Results.Empty, static _ => { });
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, place: null, "csmr/v3", cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, place: null, cancellation);
         await using var client = await csmr.ConnectToLeaderAsync("serial");
         foreach (var side in MakeSides(rounds: 5_000, Data.KeyCount))
         {

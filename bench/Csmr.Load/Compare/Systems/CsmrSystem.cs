@@ -73,28 +73,26 @@ public sealed class CsmrSystem : ILoadSystem
     /// <param name="composition">What the manifest has beyond names, nodes and defaults.</param>
     /// <param name="log">Is told what happens to processes.</param>
     /// <param name="place">Where its processes run; null for as they are.</param>
-    /// <param name="apiVersion">The version of the manifest. Released builds know the default.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The system: all its groups are led, and led by the same replica, as the members of etcd have one leader.</returns>
     public static Task<CsmrSystem> StartAsync(
         string composition,
         Action<string> log,
         Place? place = null,
-        string apiVersion = "csmr/v1",
         CancellationToken cancellationToken = default) =>
-        StartAsync(composition, log, place, place, apiVersion, hasMetrics: false, cancellationToken);
+        StartAsync(composition, log, place, place, hasMetrics: false, cancellationToken);
 
-    /// <summary>Starts a cluster of <c>csmr/v3</c> whose gateway has a place of its own.</summary>
+    /// <summary>Starts a cluster whose gateway has a place of its own.</summary>
     public static Task<CsmrSystem> StartWithGatewayAsync(
         string composition, Action<string> log, Place gateway, CancellationToken cancellationToken) =>
-        StartAsync(composition, log, replicas: null, gateway, "csmr/v3", hasMetrics: false, cancellationToken);
+        StartAsync(composition, log, replicas: null, gateway, hasMetrics: false, cancellationToken);
 
-    /// <summary>Starts a cluster of <c>csmr/v3</c> whose replicas serve their metrics.</summary>
+    /// <summary>Starts a cluster whose replicas serve their metrics.</summary>
     public static Task<CsmrSystem> StartWithMetricsAsync(string composition, Action<string> log, CancellationToken cancellationToken) =>
-        StartAsync(composition, log, replicas: null, gateway: null, "csmr/v3", hasMetrics: true, cancellationToken);
+        StartAsync(composition, log, replicas: null, gateway: null, hasMetrics: true, cancellationToken);
 
     private static async Task<CsmrSystem> StartAsync(
-        string composition, Action<string> log, Place? replicas, Place? gateway, string apiVersion, bool hasMetrics,
+        string composition, Action<string> log, Place? replicas, Place? gateway, bool hasMetrics,
         CancellationToken cancellationToken)
     {
         var options = new ServerClusterOptions
@@ -105,7 +103,7 @@ public sealed class CsmrSystem : ILoadSystem
             SnapshotJournalMib = 64,
             Log = log,
             Manifest = nodes => $$"""
-                apiVersion: {{apiVersion}}
+                apiVersion: csmr/v3
                 kind: Composition
                 metadata: {name: bench, version: 1}
                 nodes: [{{string.Join(", ", nodes)}}]

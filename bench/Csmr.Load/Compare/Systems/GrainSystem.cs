@@ -60,7 +60,7 @@ public sealed class GrainSystem : ILoadSystem, ILoadTarget
     {
         var manifest = await File.ReadAllTextAsync(ServerProcess.Manifest("orleans.yaml"), cancellation);
         var services = manifest[manifest.IndexOf("services:", StringComparison.Ordinal)..];
-        var csmr = await CsmrSystem.StartAsync(services, log, apiVersion: "csmr/v3", cancellationToken: cancellation);
+        var csmr = await CsmrSystem.StartAsync(services, log, cancellationToken: cancellation);
         var connection = $"csmr://{string.Join(',', csmr.Cluster.Replicas.Select(static replica => replica.OrleansGateway))}/bench";
         return await new GrainSystem(csmr.Name, csmr, () => csmr.Processes, connection).ConnectAsync(cancellation);
     }
