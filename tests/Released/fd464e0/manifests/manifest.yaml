@@ -1,6 +1,0 @@
-apiVersion: csmr/v3
-kind: Composition
-metadata: {name: minimal}
-services:
-  store: {machine: kv}
-expose: [store]
