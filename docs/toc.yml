@@ -84,7 +84,7 @@
     - {name: Builds, href: operate/builds.md}
     - {name: Manifest changes, href: operate/manifest-changes.md}
     - {name: Upgrades, href: operate/upgrades.md}
-    - {name: Older versions, href: operate/versions.md}
+    - {name: Versions, href: operate/versions.md}
     - {name: Limits, href: operate/limits.md}
 - name: Inside
   items:
