@@ -240,7 +240,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: "csmr-manifest-b211e4ccf1"
+  name: "csmr-manifest-9df8766af9"
   namespace: "csmr"
   labels:
     app.kubernetes.io/name: csmr
@@ -471,7 +471,7 @@ spec:
       volumes:
         - name: manifest
           configMap:
-            name: "csmr-manifest-b211e4ccf1"
+            name: "csmr-manifest-9df8766af9"
         - name: postgres
           secret:
             secretName: "csmr-postgres"
@@ -616,7 +616,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "4a746b2712ac62ad3b6bb928aaaf6f5819bc3312784861aa51a904996565bb00"
+    checksum/pod: "b779bbadf8dad83461b0de5438ba8ab352e77e6c2d4ed2320877cdb405aaded2"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -759,7 +759,7 @@ spec:
       volumes:
         - name: manifest
           configMap:
-            name: "csmr-manifest-b211e4ccf1"
+            name: "csmr-manifest-9df8766af9"
         - name: postgres
           secret:
             secretName: "csmr-postgres"

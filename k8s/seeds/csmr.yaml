@@ -288,7 +288,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: "csmr-manifest-b211e4ccf1"
+  name: "csmr-manifest-9df8766af9"
   namespace: "csmr"
   labels:
     app.kubernetes.io/name: csmr
@@ -582,7 +582,7 @@ spec:
       volumes:
         - name: manifest
           configMap:
-            name: "csmr-manifest-b211e4ccf1"
+            name: "csmr-manifest-9df8766af9"
         - name: silo-tls
           secret:
             secretName: "csmr-silo-tls"
@@ -746,7 +746,7 @@ spec:
       volumes:
         - name: manifest
           configMap:
-            name: "csmr-manifest-b211e4ccf1"
+            name: "csmr-manifest-9df8766af9"
         - name: silo-tls
           secret:
             secretName: "csmr-silo-tls"
@@ -778,7 +778,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "a806a726d53b217eca4824ff4e57c70584391983e3fb3a86ff40fc359e71a7af"
+    checksum/pod: "35b3894ede0309719b080ba349e9cd741778862c4a1c19ba7c09a24aa6a6b014"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -935,7 +935,7 @@ spec:
       volumes:
         - name: manifest
           configMap:
-            name: "csmr-manifest-b211e4ccf1"
+            name: "csmr-manifest-9df8766af9"
         - name: silo-tls
           secret:
             secretName: "csmr-silo-tls"
