@@ -13,7 +13,7 @@ internal enum NullMeaning
     Error,
 }
 
-/// <summary>A null that is a value, and no missing argument. It exists from <see cref="Levels.KeepsValuesWhole"/> on.</summary>
+/// <summary>A null that is a value, and no missing argument.</summary>
 internal static class GivenNull
 {
     /// <summary>With the space it is no canonical JSON, so no call of an earlier level has it.</summary>

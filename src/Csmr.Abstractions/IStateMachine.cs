@@ -104,7 +104,7 @@ public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Ses
     /// <summary>For a step of an atomic operation: the time of its first step at this group (E3); else 0.</summary>
     internal long StepsAtMs { get; init; }
 
-    /// <summary>The groups that may each answer a page to this call; 0 for a plain call (<see cref="KeyLists.GetPageBytes"/>).</summary>
+    /// <summary>The groups that may each answer a page to this call; 0 for a plain call (<c>KeyLists.GetPageBytes</c>).</summary>
     internal int Parts { get; init; }
 
     /// <summary>The call's place in its trace, as in the header <c>traceparent</c>; null if the command has none.</summary>

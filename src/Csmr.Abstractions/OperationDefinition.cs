@@ -77,7 +77,7 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     internal NullMeaning Null { get; init; }
 
     /// <summary>The level from which groups take a null as <see cref="NullMeaning.Value"/>.</summary>
-    internal int NullSince { get; init; } = Levels.KeepsValuesWhole;
+    internal int NullSince { get; init; }
 
     /// <summary>Whether the optional argument is a guard or a filter: without it, a call may change or find more.</summary>
     internal bool IsGuard { get; init; }

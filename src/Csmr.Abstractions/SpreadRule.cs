@@ -18,7 +18,7 @@ internal enum SpreadKind
     /// <summary>Each item of the first argument is a call of its own.</summary>
     Items,
 
-    /// <summary>The fields are a list that an index has sorted, and the cursor for the next page (<see cref="IndexPages"/>).</summary>
+    /// <summary>The fields are a list that an index has sorted, and the cursor for the next page.</summary>
     IndexPage,
 
     /// <summary>The field is the number of entities that an index has found.</summary>

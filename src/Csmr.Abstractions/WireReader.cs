@@ -30,8 +30,8 @@ public struct WireReader(ReadOnlyMemory<byte> bytes)
     /// <summary>The most bytes that may follow.</summary>
     internal readonly long RemainingMax => Remaining + (_source?.BytesMax ?? 0);
 
-    /// <inheritdoc cref="WireSource.Tables"/>
-    internal readonly Maps.SnapshotTables? Tables => _source?.Tables;
+    /// <summary>Null if it has all its bytes at once.</summary>
+    internal readonly WireSource? Source => _source;
 
     /// <summary>Reads one byte.</summary>
     /// <returns>The byte.</returns>

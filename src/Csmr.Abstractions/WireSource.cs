@@ -9,9 +9,6 @@ internal abstract class WireSource(int pieceBytes = WireSource.UsualPieceBytes)
     // Arrays of 85,000 bytes and more are collected seldom.
     public const int UsualPieceBytes = 32 * 1024;
 
-    /// <summary>The place for the rows of maps; null if they go into memory.</summary>
-    public Maps.SnapshotTables? Tables { get; init; }
-
     /// <summary>The most bytes that it still has.</summary>
     public abstract long BytesMax { get; }
 
@@ -32,12 +29,4 @@ internal abstract class WireSource(int pieceBytes = WireSource.UsualPieceBytes)
 
     /// <summary>Reads at least one byte; none at the end.</summary>
     protected abstract int Read(Span<byte> buffer);
-}
-
-/// <summary>The rest of a stream. Its <see cref="Stream.Length"/> may be a little too large.</summary>
-internal sealed class StreamSource(Stream stream, int pieceBytes = WireSource.UsualPieceBytes) : WireSource(pieceBytes)
-{
-    public override long BytesMax => stream.Length - stream.Position;
-
-    protected override int Read(Span<byte> buffer) => stream.Read(buffer);
 }

@@ -1,6 +1,7 @@
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Replicas;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 

@@ -2,7 +2,7 @@ using Csmr.Client;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Calls;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
-using Csmr.Rows;
+using Csmr.Machines.Rows;
 
 namespace Csmr.Calls;
 

@@ -4,7 +4,7 @@ using Csmr.Composition.Explaining;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Calls;
 

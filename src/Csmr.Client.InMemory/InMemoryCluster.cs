@@ -3,6 +3,7 @@ using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 
 namespace Csmr.Client.InMemory;
 

@@ -3,6 +3,7 @@ using Csmr.Calls;
 using Csmr.Calls.Messages;
 using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Messages;
 

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using Csmr.Client;
+using Csmr.Machines;
 using Microsoft.DurableTask;
 
 namespace Csmr.DurableTask;

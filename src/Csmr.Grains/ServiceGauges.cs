@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 
 namespace Csmr.Grains;
 

@@ -5,7 +5,7 @@ using System.Text.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
 using Csmr.Composition.Yaml;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Operations;

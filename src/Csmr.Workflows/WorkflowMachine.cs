@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Frozen;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Messages;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.Rules;

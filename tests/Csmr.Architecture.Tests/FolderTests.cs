@@ -56,6 +56,7 @@ public sealed class FolderTests
             && !folder.StartsWith("Csmr.EntityFrameworkCore", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Extensions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Orleans", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.Values", StringComparison.Ordinal)
         where path != Replayed && !OfApplications.Contains(path)
         from line in File.ReadLines(Repository.At(path))
         where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"

@@ -10,32 +10,37 @@ public sealed partial class ReferenceTableTests
     private static readonly Dictionary<string, string[]> Table = new(StringComparer.Ordinal)
     {
         ["Csmr.Abstractions"] = [],
-        ["Csmr.Replication"] = ["Csmr.Abstractions"],
-        ["Csmr.Composition"] = ["Csmr.Abstractions"],
+        ["Csmr.Machines"] = ["Csmr.Abstractions"],
+        ["Csmr.Values"] = [],
+        ["Csmr.Replication"] = ["Csmr.Abstractions", "Csmr.Machines"],
+        ["Csmr.Composition"] = ["Csmr.Abstractions", "Csmr.Machines", "Csmr.Values"],
         ["Csmr.Administration"] = ["Csmr.Abstractions", "Csmr.Composition"],
-        ["Csmr.Services"] = ["Csmr.Abstractions"],
-        ["Csmr.Workflows"] = ["Csmr.Abstractions"],
-        ["Csmr.TaskHub"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Workflows"],
-        ["Csmr.DurableTask"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.TaskHub", "Csmr.Workflows"],
+        ["Csmr.Services"] = ["Csmr.Abstractions", "Csmr.Machines", "Csmr.Values"],
+        ["Csmr.Workflows"] = ["Csmr.Abstractions", "Csmr.Machines"],
+        ["Csmr.TaskHub"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Machines", "Csmr.Workflows"],
+        ["Csmr.DurableTask"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Machines", "Csmr.TaskHub", "Csmr.Values", "Csmr.Workflows"],
         ["Csmr.Entities"] = ["Csmr.Abstractions"],
-        ["Csmr.UserCode"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.Workflows"],
+        ["Csmr.UserCode"] =
+        [
+            "Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Machines", "Csmr.Services", "Csmr.Values", "Csmr.Workflows",
+        ],
         ["Csmr.Storage"] = ["Csmr.Abstractions", "Csmr.Replication"],
-        ["Csmr.Client.Core"] = ["Csmr.Abstractions"],
-        ["Csmr.Calls"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
+        ["Csmr.Client.Core"] = ["Csmr.Abstractions", "Csmr.Values"],
+        ["Csmr.Calls"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Machines", "Csmr.Replication"],
         ["Csmr.Client"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.Rest"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.InMemory"] =
         [
             "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities",
-            "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
+            "Csmr.Machines", "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Values", "Csmr.Workflows",
         ],
-        ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
+        ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Values"],
         ["Csmr.EntityFrameworkCore"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Extensions"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
         ["Csmr.Grains"] =
         [
             "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition",
-            "Csmr.Replication",
+            "Csmr.Machines", "Csmr.Replication",
         ],
         ["Csmr.Gateway"] =
         [
@@ -45,18 +50,21 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Hosting"] =
         [
             "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition",
-            "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub",
-            "Csmr.UserCode", "Csmr.Workflows",
+            "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Machines", "Csmr.Replication", "Csmr.Services", "Csmr.Storage",
+            "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Values", "Csmr.Workflows",
         ],
         ["Csmr.Generator"] = [],
-        ["Csmr.Check"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.UserCode"],
+        ["Csmr.Check"] =
+        [
+            "Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Machines", "Csmr.Services", "Csmr.UserCode", "Csmr.Values",
+        ],
         ["Csmr.Templates"] = [],
         ["Csmr.Aspire"] = [],
         ["Csmr.Server"] = ["Csmr.Hosting"],
         ["Csmr.Cli"] =
         [
             "Csmr.Abstractions", "Csmr.Administration", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities",
-            "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
+            "Csmr.Machines", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode", "Csmr.Values",
         ],
     };
 
@@ -64,6 +72,8 @@ public sealed partial class ReferenceTableTests
     private static readonly Dictionary<string, string[]> PackagesOfPureProjects = new(StringComparer.Ordinal)
     {
         ["Csmr.Abstractions"] = [],
+        ["Csmr.Machines"] = [],
+        ["Csmr.Values"] = [],
         ["Csmr.Replication"] = [],
         ["Csmr.Composition"] = ["YamlDotNet"],
         ["Csmr.Administration"] = [],

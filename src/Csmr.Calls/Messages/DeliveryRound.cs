@@ -1,5 +1,5 @@
 using Csmr.Composition.Plans;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Messages;
 
 namespace Csmr.Calls.Messages;

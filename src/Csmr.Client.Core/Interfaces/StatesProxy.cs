@@ -68,7 +68,7 @@ internal class StatesProxy : DispatchProxy
         var items =
             from item in page.Result.EnumerateArray()
             let entity = Read<T>(item)
-            select new IndexItem<T>(entity.Key, entity.Value, item.GetProperty(IndexPages.Cursor).GetString()!);
+            select new IndexItem<T>(entity.Key, entity.Value, item.GetProperty("cursor").GetString()!);
         return new IndexPage<T>([.. items], page.Field("next").GetString());
     }
 

@@ -3,6 +3,7 @@ using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Compiling;
 

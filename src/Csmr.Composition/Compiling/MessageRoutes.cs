@@ -1,7 +1,7 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Composition.Compiling;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Compiling;
 

@@ -2,7 +2,8 @@ using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Composition.Compiling;
 

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using Csmr.Composition.Findings;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Json;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Json;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Composition.Plans;
 
 /// <summary>The value of a <see cref="GatherExpression"/>. The numbers are stored.</summary>

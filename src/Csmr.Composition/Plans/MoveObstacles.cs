@@ -1,4 +1,5 @@
 using Csmr.Composition.Compiling.Checks;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 

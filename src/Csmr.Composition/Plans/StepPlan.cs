@@ -1,4 +1,5 @@
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Composition.Plans;
 
 /// <summary>The service with the machine <c>workflow</c>, and what its task hub can call. Clients cannot call these operations.</summary>

@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Programs;
 

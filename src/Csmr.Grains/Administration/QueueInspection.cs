@@ -1,4 +1,5 @@
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 
 namespace Csmr.Grains.Administration;
 

@@ -4,6 +4,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
+using Csmr.Machines;
 
 namespace Csmr.Grains.Administration;
 

@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Calls;

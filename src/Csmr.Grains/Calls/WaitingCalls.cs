@@ -4,6 +4,7 @@ using Csmr.Client;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Grains.Calls;

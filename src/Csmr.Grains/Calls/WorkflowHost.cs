@@ -5,6 +5,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Options;
 

@@ -1,4 +1,5 @@
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;

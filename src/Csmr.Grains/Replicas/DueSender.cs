@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Csmr.Calls;
 using Csmr.Grains.Groups;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;

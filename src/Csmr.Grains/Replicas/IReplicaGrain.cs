@@ -1,5 +1,6 @@
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;

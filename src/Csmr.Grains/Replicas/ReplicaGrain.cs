@@ -6,7 +6,7 @@ using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Replicas.Tables;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;

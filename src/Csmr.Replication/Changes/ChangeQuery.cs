@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Changes;

@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Csmr.Changes;
+using Csmr.Machines;
 
 namespace Csmr.Replication.Changes;
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Keys;

@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Keys;

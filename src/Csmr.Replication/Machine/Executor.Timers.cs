@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <content>What time changes without a call (<see cref="ITimedStateMachine"/>). Asking for it changes no replicated state.</content>

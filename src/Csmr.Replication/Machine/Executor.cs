@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Messages;

@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 
 namespace Csmr.Replication.Machine;
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Machine;

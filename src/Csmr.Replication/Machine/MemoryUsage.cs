@@ -1,5 +1,6 @@
-using Csmr.Maps;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Replication.Machine;
 

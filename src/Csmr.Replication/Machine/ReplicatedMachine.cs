@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Multicast;

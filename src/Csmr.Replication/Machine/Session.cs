@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 
 namespace Csmr.Replication.Machine;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
-using Csmr.Maps;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Replication.Machine;
 
@@ -33,7 +34,7 @@ internal static class SnapshotPieces
     /// <exception cref="WireFormatException">The bytes are no snapshot of it.</exception>
     public static void Restore(IStateMachine machine, ref WireReader reader)
     {
-        var source = new PieceSource(reader) { Tables = reader.Tables };
+        var source = new PieceSource(reader) { Tables = reader.FindTables() };
         var pieces = new WireReader(source);
         machine.RestoreRest(ref pieces);
         reader = source.Outer;
@@ -54,8 +55,10 @@ internal static class SnapshotPieces
     }
 
     /// <summary>Joins the pieces again.</summary>
-    private sealed class PieceSource(WireReader outer) : WireSource
+    private sealed class PieceSource(WireReader outer) : WireSource, ITableSource
     {
+        public SnapshotTables? Tables { get; init; }
+
         private WireReader _outer = outer;
         private ReadOnlyMemory<byte> _piece;
         private bool _hasEnded;

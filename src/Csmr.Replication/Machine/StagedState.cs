@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Machine;

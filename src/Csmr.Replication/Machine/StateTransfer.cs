@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;

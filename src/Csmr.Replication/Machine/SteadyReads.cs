@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Multicast;
 
 namespace Csmr.Replication.Machine;

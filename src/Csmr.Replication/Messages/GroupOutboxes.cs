@@ -1,4 +1,5 @@
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Messages;

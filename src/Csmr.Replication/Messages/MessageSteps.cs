@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Messages;

@@ -1,5 +1,5 @@
 using System.Text;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Replication.Messages;
 

@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Replication.Messages;
 

@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast.Resets;

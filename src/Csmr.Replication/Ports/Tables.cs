@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Ports;
 
 /// <summary>The place of one replica's tables (docs/inside/tables.md). One caller at a time uses it, never in a turn of a grain.</summary>

@@ -1,4 +1,4 @@
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Tables;

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Tables;
@@ -68,8 +68,10 @@ internal sealed class HeadWriter(ITableBatch batch, MapNumbers numbers, int part
 }
 
 /// <summary>Reads the parts of a head.</summary>
-internal sealed class HeadSource(ITableView view, TableCatalog catalog) : WireSource
+internal sealed class HeadSource(ITableView view, TableCatalog catalog) : WireSource, ITableSource
 {
+    public SnapshotTables? Tables { get; init; }
+
     private ReadOnlyMemory<byte> _part;
     private uint _next;
     private long _read;

@@ -1,4 +1,5 @@
-using Csmr.Maps;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text.Unicode;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Services.KeyValue;
 
@@ -127,7 +127,7 @@ internal static class KvCodec
     [MethodImpl(MethodImplOptions.AggressiveOptimization)] // it runs once, so the runtime would never optimize it
     private static StoredMap ReadEntries(ref WireReader reader, long revision)
     {
-        using var loader = new MapLoader(reader.Tables);
+        using var loader = new MapLoader(reader.FindTables());
         var previous = ReadOnlySpan<byte>.Empty;
         for (int i = 0, count = reader.Count(3); i < count; i++)
         {

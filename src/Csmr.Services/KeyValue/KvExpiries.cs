@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The time to live of a key.</summary>

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.KeyValue;
 
 /// <content>

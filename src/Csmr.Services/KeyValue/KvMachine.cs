@@ -1,7 +1,8 @@
 using System.Buffers;
 using Csmr.Changes;
-using Csmr.Maps;
-using Csmr.Rows;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
+using Csmr.Machines.Rows;
 
 namespace Csmr.Services.KeyValue;
 

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 
 namespace Csmr.Services.KeyValue;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Csmr.Machines;
 
 namespace Csmr.Services.KeyValue;
 

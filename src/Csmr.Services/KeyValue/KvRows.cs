@@ -1,4 +1,4 @@
-using Csmr.Rows;
+using Csmr.Machines.Rows;
 
 namespace Csmr.Services.KeyValue;
 

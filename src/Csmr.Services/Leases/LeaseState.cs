@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Leases;
 
 /// <summary>A leased key.</summary>

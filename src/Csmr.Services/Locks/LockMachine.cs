@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Locks;

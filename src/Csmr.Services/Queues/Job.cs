@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Queues;
 
 /// <summary>A job. It is immutable, because copies of a queue share it.</summary>

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Queues;
 
 /// <content>The relations between the collections.</content>

@@ -1,5 +1,6 @@
 using System.Buffers;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Messages;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Queues;

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Queues;
 
 /// <summary>All queues, and the last number that was assigned to a job or as a token.</summary>

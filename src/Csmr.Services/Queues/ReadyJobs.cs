@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Queues;
 
 /// <summary>Knows which job a worker gets next. Of the jobs with one order key, only the oldest is offered, and none while one of them is taken (Q1).</summary>

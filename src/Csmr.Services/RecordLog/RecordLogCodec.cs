@@ -1,5 +1,5 @@
 using System.Buffers;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Services.RecordLog;
 
@@ -121,7 +121,7 @@ internal static class RecordLogCodec
 
     private static StoredMap ReadEntries(ref WireReader reader, long start, Queue<(long First, long Last)> gaps)
     {
-        using var loader = new MapLoader(reader.Tables);
+        using var loader = new MapLoader(reader.FindTables());
         var count = reader.Count(1);
         SnapshotFormat.Require(start <= long.MaxValue - count, "the log starts beyond every index");
         var end = start - 1;

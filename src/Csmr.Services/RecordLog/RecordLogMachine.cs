@@ -1,5 +1,6 @@
 using System.Buffers;
-using Csmr.Maps;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Services.RecordLog;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Services.RecordLog;
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Schedules;

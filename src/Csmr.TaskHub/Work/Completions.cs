@@ -1,5 +1,5 @@
 using Csmr.Client;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.Rules;

@@ -1,4 +1,3 @@
-using Csmr.Comparing;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Rules;
 
@@ -15,7 +14,7 @@ internal sealed record FailedTake(string Reason, bool IsLost = false)
     [
         "DurableTask.Core.Exceptions.NonDeterministicOrchestrationException",
         "NonDeterminismError",
-        typeof(PayloadMisfitException).FullName!,
+        "Csmr.Comparing.PayloadMisfitException",
     ];
 
     // What they report if they lack a workflow or an activity.

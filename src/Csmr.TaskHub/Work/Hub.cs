@@ -1,4 +1,5 @@
 using Csmr.Client.Hosting;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Client.Hosting;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.Rules;

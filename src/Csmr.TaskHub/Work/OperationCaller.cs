@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Client.Hosting;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Csmr.Client;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.Rules;

@@ -4,6 +4,7 @@ using System.Runtime.Loader;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Messages;

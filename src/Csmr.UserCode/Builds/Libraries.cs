@@ -15,8 +15,8 @@ internal static class Libraries
     private static readonly string[] Platform =
     [
         "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory",
-        "Csmr.Client.Rest", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Hosting", "Csmr.Replication",
-        "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Workflows",
+        "Csmr.Client.Rest", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Hosting", "Csmr.Machines",
+        "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Values", "Csmr.Workflows",
     ];
 
     private static readonly ConditionalWeakTable<Assembly, object> Signed = [];

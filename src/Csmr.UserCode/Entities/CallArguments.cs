@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Csmr.Comparing;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.UserCode.Entities;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Csmr.Comparing;
 using Csmr.Entities;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Messages;
 using Csmr.UserCode.States;
 using Csmr.Workflows.Events;

@@ -1,7 +1,8 @@
 using System.Buffers;
 using Csmr.Changes;
-using Csmr.Maps;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
+using Csmr.Machines.Messages;
 using Csmr.Services;
 using Csmr.Services.KeyValue;
 using Csmr.UserCode.States;
@@ -236,7 +237,7 @@ internal sealed class EntityStore
 
     private static StoredMap ReadNotes(ref WireReader reader)
     {
-        using var loader = new MapLoader(reader.Tables);
+        using var loader = new MapLoader(reader.FindTables());
         byte[]? previous = null;
         for (var left = reader.Count(2); left > 0; left--)
         {

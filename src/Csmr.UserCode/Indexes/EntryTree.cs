@@ -1,4 +1,4 @@
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 
 namespace Csmr.UserCode.Indexes;
 

@@ -3,7 +3,7 @@ namespace Csmr.UserCode.Indexes;
 /// <summary>The sorted entries of an index: an <see cref="EntryTree"/>, or <see cref="StoredEntries"/>. Not thread-safe.</summary>
 internal interface IEntrySet
 {
-    /// <inheritdoc cref="Maps.IStoredStateMachine.ChangedBytes"/>
+    /// <inheritdoc cref="Machines.Maps.IStoredStateMachine.ChangedBytes"/>
     long ChangedBytes { get; }
 
     IEntrySet Copy();

@@ -1,4 +1,4 @@
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Services.KeyValue;
 
 namespace Csmr.UserCode.Indexes;

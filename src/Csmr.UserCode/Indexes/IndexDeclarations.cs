@@ -59,7 +59,7 @@ internal static class IndexDeclarations
             var index = new DeclaredIndex(name, members)
             {
                 NullIsValue = attribute.NullIsValue,
-                NullSince = attribute.StatedNullIsValue is null ? Levels.FindsNulls : Levels.KeepsValuesWhole,
+                NullSince = attribute.StatedNullIsValue is null ? Levels.FindsNulls : 0,
                 Migration = MigrationRules.FindLastChange(type.Code, fields),
             };
             return indexes.TryAdd(name, index) ? null : $"is named '{name}', as another index is. Add Name = \"…\" to one of them.";

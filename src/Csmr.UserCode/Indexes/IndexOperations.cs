@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;

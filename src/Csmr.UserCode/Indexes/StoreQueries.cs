@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.KeyValue;
 using Csmr.UserCode.Migrations;
 
@@ -37,7 +38,7 @@ internal sealed class StoreQueries : IKvObserver
     /// <summary>Null if the class has no migration.</summary>
     public MigrationProgress? Migration { get; }
 
-    /// <inheritdoc cref="Maps.IStoredStateMachine.ChangedBytes"/>
+    /// <inheritdoc cref="Machines.Maps.IStoredStateMachine.ChangedBytes"/>
     public long ChangedBytes
     {
         get

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Services;
 
 namespace Csmr.UserCode.Indexes;

@@ -1,7 +1,7 @@
 using System.Reflection;
 using Csmr.Comparing;
 using Csmr.Entities;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;

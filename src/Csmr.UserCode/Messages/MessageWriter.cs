@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Csmr.Comparing;
 using Csmr.Composition.Json;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Csmr.Comparing;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;

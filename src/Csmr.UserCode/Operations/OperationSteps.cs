@@ -1,6 +1,7 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Methods;
-using Csmr.Messages;
+using Csmr.Machines;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Migrations;
 

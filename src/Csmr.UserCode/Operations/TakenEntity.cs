@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 

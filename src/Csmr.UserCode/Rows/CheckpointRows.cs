@@ -1,5 +1,5 @@
-using Csmr.Messages;
-using Csmr.Rows;
+using Csmr.Machines.Messages;
+using Csmr.Machines.Rows;
 using Csmr.Services;
 
 namespace Csmr.UserCode.Rows;

@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
-using Csmr.Messages;
-using Csmr.Rows;
+using Csmr.Machines.Messages;
+using Csmr.Machines.Rows;
 using Csmr.States;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Machines;
 
 namespace Csmr.Workflows.Events;
 

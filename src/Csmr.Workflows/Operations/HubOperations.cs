@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Rules;
 using Csmr.Workflows.State;

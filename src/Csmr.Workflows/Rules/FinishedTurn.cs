@@ -1,5 +1,5 @@
 using System.Text;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.State;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.State;
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.State;

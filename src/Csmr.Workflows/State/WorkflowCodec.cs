@@ -1,5 +1,5 @@
 using System.Buffers;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 
 namespace Csmr.Workflows.State;
 

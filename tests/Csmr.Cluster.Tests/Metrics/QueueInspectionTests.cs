@@ -1,6 +1,7 @@
 using Csmr.Gateway.Console;
 using Csmr.Grains.Administration;
 using Csmr.Grains.Routing;
+using Csmr.Machines;
 using Csmr.Services.Queues;
 using Microsoft.Extensions.Time.Testing;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Replicas;

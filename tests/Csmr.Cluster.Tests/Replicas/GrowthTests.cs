@@ -1,6 +1,7 @@
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
-using Csmr.Maps;
+using Csmr.Machines;
+using Csmr.Machines.Maps;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
 using Csmr.Workflows;

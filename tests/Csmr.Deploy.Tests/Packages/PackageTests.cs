@@ -21,7 +21,7 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
             "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
             "Csmr.Aspire", "Csmr.Check", "Csmr.DurableTask", "Csmr.Extensions", "Csmr.Generator", "Csmr.Hosting", "Csmr.Orleans",
             "Csmr.EntityFrameworkCore", "Csmr.Server", "Csmr.Templates",
-            "Csmr.TestKit.Machines", "csmr",
+            "Csmr.TestKit.Machines", "Csmr.Values", "csmr",
         ];
         var files = Directory.GetFiles(feed.Folder);
         Assert.Empty(expected.Except(files.Select(file => Path.GetFileName(file).Replace($".{version}.nupkg", "", StringComparison.Ordinal))));

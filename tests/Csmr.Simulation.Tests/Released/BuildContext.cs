@@ -18,8 +18,8 @@ internal sealed class BuildContext : AssemblyLoadContext
     private static readonly string Folder = Repository.At("tests", "Csmr.Simulation.Tests", "Released");
     private static readonly string[] Projects =
     [
-        "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Composition", "Csmr.Entities", "Csmr.Grains", "Csmr.Replication",
-        "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
+        "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Composition", "Csmr.Entities", "Csmr.Grains", "Csmr.Machines",
+        "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Values", "Csmr.Workflows",
     ];
 
     private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(

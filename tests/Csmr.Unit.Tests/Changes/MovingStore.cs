@@ -3,6 +3,7 @@ using Csmr.Calls;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;

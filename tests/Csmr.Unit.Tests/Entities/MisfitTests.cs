@@ -1,4 +1,5 @@
 using System.Runtime.Loader;
+using Csmr.Machines;
 using Csmr.Mutation;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Machines;

@@ -95,7 +95,8 @@ public static class MutantHunt
     /// <summary>The projects into which defects are planted, each after those that it uses.</summary>
     public static IReadOnlyList<Assembly> Projects { get; } =
     [
-        typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
+        typeof(Levels).Assembly, typeof(Csmr.Machines.KeyLists).Assembly, typeof(States.ManyReads).Assembly,
+        typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
         typeof(CallBinder).Assembly, typeof(Csmr.Workflows.WorkflowMachineType).Assembly, typeof(EntityType).Assembly,
         typeof(TaskHub.Work.Hub).Assembly, typeof(BalancePlanner).Assembly,
     ];

@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+using Csmr.Replication.Machine;
 using Csmr.Services;
 
 namespace Csmr.Unit.Tests.Replication;

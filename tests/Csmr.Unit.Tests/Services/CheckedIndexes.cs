@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Services.Locks;
 using Csmr.Services.Queues;
 using Csmr.TestKit.Machines;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
+using Csmr.Replication.Machine;
 using Csmr.Services.KeyValue;
 
 namespace Csmr.Unit.Tests.Services;

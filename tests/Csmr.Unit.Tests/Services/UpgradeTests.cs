@@ -14,7 +14,7 @@ public abstract class ShippedUpgradeTests(string name, string commit = "c0f77ba"
     ];
 
     private static readonly Dictionary<string, EarlierMachines> Released = ReleasedFiles.All.ToDictionary(
-        static release => release.Commit, static release => EarlierMachines.Of(release.ReadAssemblies()["Csmr.Services"]));
+        static release => release.Commit, ReleasedServices.Load);
 
     protected override IStateMachineType Earlier { get; } = Released[commit].Find(name);
 

@@ -1,4 +1,4 @@
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;

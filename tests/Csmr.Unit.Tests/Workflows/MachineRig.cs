@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.TaskHub.Work;
 using Csmr.TestKit.Machines;
 using Csmr.Workflows;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Machines;
 using Csmr.TaskHub.Work;
 using Csmr.Unit.Tests.Entities.Messages;
 using Csmr.Workflows.Events;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Machines;
 using Csmr.TaskHub.Protocol;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;

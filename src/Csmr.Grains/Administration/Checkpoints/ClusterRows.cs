@@ -6,9 +6,9 @@ using Csmr.Client;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
+using Csmr.Machines.Rows;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
-using Csmr.Rows;
 
 namespace Csmr.Grains.Administration.Checkpoints;
 

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Grains.Routing;
 
 /// <summary>How far the migration of a group is.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Client.Hosting;
+using Csmr.Machines;
 
 namespace Csmr.Grains.Routing;
 

@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;

@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Machines;
 
 namespace Csmr.Grains.Replicas.Builds;
 

@@ -1,7 +1,7 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas.Room;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas.Tables;

@@ -24,7 +24,7 @@ internal sealed class TablePlacement(StateOnDisk rule, ServerMemory memory, int 
     /// <summary>It is made with the first tables.</summary>
     public RowCache Cache => _cache.Value;
 
-    /// <inheritdoc cref="Maps.IIndexRoom.RunBytes"/>
+    /// <inheritdoc cref="Machines.Maps.IIndexRoom.RunBytes"/>
     public long RunBytes => Math.Max(RunBytesMin, ChangedBytesMax / RunsPerBuilder / Math.Max(1, Volatile.Read(ref _builders)));
 
     // The states make way for what cannot move to disk, and for the changes of those that have moved.

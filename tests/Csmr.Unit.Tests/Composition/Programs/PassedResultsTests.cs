@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 using Csmr.Replication.Multicast.Resets;
 using Csmr.Replication.Paxos;
 using Csmr.Unit.Tests.Changes;

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Csmr.Client;
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.TestKit.Simulation;
 using Csmr.UserCode;

@@ -1,6 +1,6 @@
 using Csmr.Entities;
 using Csmr.Entities.Indexes;
-using Csmr.Maps;
+using Csmr.Machines.Maps;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Tables;

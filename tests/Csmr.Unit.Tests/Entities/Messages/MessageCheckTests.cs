@@ -1,4 +1,4 @@
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;

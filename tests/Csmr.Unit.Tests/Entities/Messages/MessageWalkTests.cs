@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Csmr.Messages;
+using Csmr.Machines.Messages;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 using Csmr.TestKit.Simulation;

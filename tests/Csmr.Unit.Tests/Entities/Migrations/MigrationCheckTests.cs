@@ -1,5 +1,5 @@
 using Csmr.Cli;
-using Csmr.Rows;
+using Csmr.Machines.Rows;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;

@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Changes;

@@ -1,6 +1,6 @@
 using System.Text;
 using Csmr.Entities;
-using Csmr.Rows;
+using Csmr.Machines.Rows;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 

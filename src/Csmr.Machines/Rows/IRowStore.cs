@@ -1,0 +1,63 @@
+using System.Text.Json;
+
+namespace Csmr.Machines.Rows;
+
+/// <summary>The type of a machine whose keys can be exported and imported as rows.</summary>
+public interface IRowStore
+{
+    /// <summary>The members of a row; null if its value is any JSON.</summary>
+    IEnumerable<RowColumn>? Columns { get; }
+
+    /// <summary>Reads the items of a checkpoint.</summary>
+    /// <param name="items">The items.</param>
+    /// <param name="atMs">The time of the checkpoint.</param>
+    IEnumerable<Row> ReadRows(IEnumerable<StateItem> items, long atMs);
+
+    /// <summary>Makes the update that stores a row. Its result is false if the key exists and stays. Any thread may call it.</summary>
+    /// <returns>Null, or why the row cannot be stored.</returns>
+    string? TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update);
+}
+
+/// <summary>A member of an entity, for a file that has only texts.</summary>
+/// <param name="Name">Its stored name.</param>
+/// <param name="Kind"><c>text</c>, <c>number</c>, <c>bool</c>, <c>time</c>, <c>date</c> or <c>json</c>.</param>
+/// <param name="IsNullable">Whether it can be null.</param>
+/// <param name="Before">It is a parameter of this migration; null for a member of the class.</param>
+public sealed record RowColumn(string Name, string Kind, bool IsNullable, int? Before);
+
+/// <summary>A key with its value.</summary>
+public sealed record Row(string Key, ReadOnlyMemory<byte> Json)
+{
+    /// <summary>For an entity: the last migration that it has passed; null if it has the members of the present class.</summary>
+    public int? Migration { get; init; }
+
+    /// <summary>For an entity: what its JSON cannot say, such as shared objects and comparers. It is JSON too, or empty.</summary>
+    public ReadOnlyMemory<byte> Notes { get; init; }
+
+    /// <summary>For a value that expires: its remaining time.</summary>
+    public long? TtlSeconds { get; init; }
+
+    public JsonElement Value => JsonElement.Parse(Json.Span);
+
+    /// <summary>Writes it as one of JSON Lines, with its end.</summary>
+    public byte[] ToLine()
+    {
+        var line = new JsonBuilder(Json.Length + 64).BeginObject().Member("key").Text(Key).Member("value").Raw(Json.Span);
+        if (Migration is { } migration)
+        {
+            line.Member("migration").Number(migration);
+        }
+
+        if (!Notes.IsEmpty)
+        {
+            line.Member("notes").Raw(Notes.Span);
+        }
+
+        if (TtlSeconds is { } seconds)
+        {
+            line.Member("ttlSeconds").Number(seconds);
+        }
+
+        return [.. line.EndObject().ToUtf8(), (byte)'\n'];
+    }
+}
