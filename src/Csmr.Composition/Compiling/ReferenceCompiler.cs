@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
-using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;

@@ -1,5 +1,4 @@
 using Csmr.Composition.Findings;
-using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 

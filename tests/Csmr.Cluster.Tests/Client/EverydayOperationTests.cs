@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Csmr.Client;
-using Csmr.Client.InMemory;
 using Csmr.Cluster.Tests.Workers;
 using Microsoft.Extensions.DependencyInjection;
 

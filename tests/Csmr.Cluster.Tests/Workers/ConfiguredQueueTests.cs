@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Csmr.Client;
-using Csmr.Client.InMemory;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Hosting.Silos;
 

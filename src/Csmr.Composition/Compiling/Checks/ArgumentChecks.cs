@@ -1,6 +1,5 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
-using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
