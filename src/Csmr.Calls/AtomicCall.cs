@@ -71,8 +71,8 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
             body = new MulticastCall(sent.Destinations, sent.Program.ToBytes()) { Request = fingerprint }.Pack();
         }
 
-        var level = sent.Destinations.Min(groups.FindLevel);
-        var giveUp = GiveUpRules.Choose(level, readsOnly: call.Plan.Access == OperationAccess.Read, sent.Program);
+        var readsOnly = call.Plan.Access == OperationAccess.Read;
+        var giveUp = groups.MayBeLate ? GiveUpRules.Choose(readsOnly, sent.Program) : GiveUpRule.Never;
 
         // Without a suggested clock, no group promises its part before it has heard of all others. That suits a write of a whole store.
         var suggests = giveUp != GiveUpRule.UntilPromised || !sent.Program.Steps.Any(static step => step.Store is not null);
@@ -85,13 +85,12 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
             SuggestedClock = suggests ? clocks.Next(sent.Destinations.Max(groups.FindTimeMs)) : 0,
 
             // The tentative steps of a method only take entities. They cost nothing to roll back, and save an exchange.
-            AllowsTentative = suggests && level >= Levels.ExecutesTentatively && (sent.Program.MethodStep >= 0 || rate.Allows(name)),
+            AllowsTentative = suggests && groups.MayBeLate && (sent.Program.MethodStep >= 0 || rate.Allows(name)),
         };
         PlannedKey[] keys = sent.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(call.Plan, sent).Keys] : [];
         return _request = new CompositeRequest(sent.Destinations, command, identity.Retention, keys)
         {
             Program = sent.Program,
-            Level = level,
             Tried = command.AllowsTentative ? isFinal => rate.Note(name, isFinal) : null,
         };
     }

@@ -16,9 +16,6 @@ internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command C
     /// <summary>The steps that the command has.</summary>
     public required CompositeProgram Program { get; init; }
 
-    /// <summary>The lowest level of its groups, as far as it was known when the command was made.</summary>
-    public int Level { get; init; }
-
     /// <summary>Called when all groups have answered, if they may execute the command tentatively: with whether their tentative answers were final.</summary>
     public Action<bool>? Tried { get; init; }
 }

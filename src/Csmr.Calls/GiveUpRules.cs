@@ -6,11 +6,10 @@ namespace Csmr.Calls;
 
 internal static class GiveUpRules
 {
-    /// <summary>Chooses the rule of an atomic call by the lowest level of its groups (V5).</summary>
-    public static GiveUpRule Choose(int level, bool readsOnly) =>
-        level < Levels.GivesCallsUp ? GiveUpRule.Never : readsOnly ? GiveUpRule.Always : GiveUpRule.UntilPromised;
+    /// <summary>Chooses the rule of an atomic call.</summary>
+    public static GiveUpRule Choose(bool readsOnly) => readsOnly ? GiveUpRule.Always : GiveUpRule.UntilPromised;
 
     /// <summary>The same for a program, which may be a delivery of messages.</summary>
-    public static GiveUpRule Choose(int level, bool readsOnly, CompositeProgram program) =>
-        level >= Levels.BoundsDeliveries && MessagePlans.IsDelivery(program) ? GiveUpRule.UntilBegun : Choose(level, readsOnly);
+    public static GiveUpRule Choose(bool readsOnly, CompositeProgram program) =>
+        MessagePlans.IsDelivery(program) ? GiveUpRule.UntilBegun : Choose(readsOnly);
 }

@@ -5,6 +5,9 @@ namespace Csmr.Calls;
 /// <summary>The groups that execute the steps of calls: those of a cluster, or those in the memory of a test.</summary>
 internal interface IGroups
 {
+    /// <summary>Whether a group may be late or down. Otherwise atomic calls need no tentative answers, and are never given up.</summary>
+    bool MayBeLate { get; }
+
     /// <summary>Has a step executed by the group that has its key.</summary>
     /// <param name="call">The call.</param>
     /// <param name="step">Its next step.</param>
@@ -31,7 +34,4 @@ internal interface IGroups
 
     /// <summary>The time of a group in milliseconds; 0 for an unknown group.</summary>
     long FindTimeMs(GroupId group);
-
-    /// <summary>The level that decides how a group orders atomic calls.</summary>
-    int FindLevel(GroupId group);
 }

@@ -69,7 +69,6 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
         Parameters = [],
         Fields = [.. _steps.Select(static (_, at) => new FieldDefinition(at.ToString(CultureInfo.InvariantCulture), ValueType.Bool, ""))],
         Consistency = Consistency.Atomic,
-        Level = Levels.ImportsEntities,
         Steps = _steps,
         Return = [.. _steps.Select(static (_, at) => new FieldExpression(at, 0, ValueType.Bool))],
     };

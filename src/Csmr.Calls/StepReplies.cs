@@ -83,7 +83,7 @@ internal static class StepReplies
         $" Step '{call.Plan.Steps[told.Key].Id}' answered {Shorten(Encoding.UTF8.GetString(told.Value))}.") ?? []);
 
     private static IReadOnlyDictionary<int, byte[]>? FindTold(Call call) =>
-        call.Plan.Level >= Levels.RefusalsTellAnswers && call.Run.Ending is not null ? ToldAnswers.Read(call.Plan, call.Run) : null;
+        call.Run.Ending is not null && call.Plan.Steps.Any(static step => step.TellsAnswer) ? ToldAnswers.Read(call.Plan, call.Run) : null;
 
     /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
     private static string MessageOf(Call call, StepPlan? step, Outcome failed) => step switch

@@ -39,21 +39,19 @@ internal static class TransferPrograms
     /// <param name="to">The end; null for an open one.</param>
     /// <param name="source">The position of the group that has them, 0 or 1.</param>
     /// <param name="into">The group that gets them.</param>
-    /// <param name="sourceName">The group that has them, for followers; null below <see cref="Levels.SpreadsOperations"/>.</param>
-    /// <param name="level">The lower level of both groups.</param>
+    /// <param name="sourceName">The group that has them, for followers.</param>
     /// <returns>The program.</returns>
-    public static CompositeProgram Move(
-        GroupId home, string from, string? to, int source, GroupId into, GroupId? sourceName = null, int level = Levels.First)
+    public static CompositeProgram Move(GroupId home, string from, string? to, int source, GroupId into, GroupId sourceName)
     {
         var range = (Value[])[Value.Of(home.Name), Value.Of(from), Value.Of(to)];
-        var items = new ParameterDefinition(level >= Levels.SendsMessages ? ArgumentBounds.RawBytes : "packed", ValueType.Json, "");
+        var items = new ParameterDefinition(ArgumentBounds.RawBytes, ValueType.Json, "");
         var packed = new ProgramArgument(new FieldExpression(0, 0, ValueType.Json), items with { IsOptional = true });
         var isTaken = new ProgramArgument(new FieldExpression(1, 0, ValueType.Bool), new ParameterDefinition("taken", ValueType.Bool, "") { IsOptional = true });
         var release = Step(home.Name, source, TransferOperations.Release, mayBeRefused: false, range);
         var import = Step(home.Name, 1 - source, TransferOperations.Import, mayBeRefused: true, range);
-        ProgramArgument[] origin = sourceName is not { Name: var name } ? [] :
+        ProgramArgument[] origin =
         [
-            new(new ConstantExpression(Value.Of(name), ValueType.String), null),
+            new(new ConstantExpression(Value.Of(sourceName.Name), ValueType.String), null),
             new(new FieldExpression(0, 2, ValueType.Long), new ParameterDefinition("slot", ValueType.Long, "") { IsOptional = true }),
         ];
         return new CompositeProgram(2,

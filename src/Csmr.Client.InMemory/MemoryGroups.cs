@@ -30,6 +30,8 @@ internal sealed class MemoryGroups : IGroups
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
+    public bool MayBeLate => false;
+
     /// <summary>Brings all groups to the clock's time, and executes the updates that are due, as leaders do.</summary>
     /// <returns>Whether an update has changed something.</returns>
     public bool Advance()
@@ -85,9 +87,6 @@ internal sealed class MemoryGroups : IGroups
         Task.FromResult(false);
 
     public long FindTimeMs(GroupId group) => _groups[group].Machine.TimeMs;
-
-    // No group is late or down here, so calls need no tentative answers and are never given up.
-    public int FindLevel(GroupId group) => Levels.First;
 
     /// <summary>Returns whether the group had messages for others.</summary>
     private bool Deliver(GroupId from)

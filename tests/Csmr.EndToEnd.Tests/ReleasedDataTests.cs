@@ -12,7 +12,7 @@ public sealed class ReleasedDataTests
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     public static TheoryData<string> CommitsWithTables =>
-        [.. ReleasedFiles.All.Where(static release => release.Level >= Levels.StoresTables).Select(static release => release.Commit)];
+        [.. ReleasedFiles.All.Where(static release => release.Level >= ReleasedFiles.Of("1.3.0").Level).Select(static release => release.Commit)];
 
     /// <summary>The released server was killed in the midst of its work: snapshots, journals behind them, moved keys, every shipped machine.</summary>
     [Theory]

@@ -40,7 +40,7 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
         var rounds = new List<DeliveryRound>();
         foreach (var target in routed.GroupBy(one => FindTarget(one.To)).Where(target => !busy.Contains(target.Key)))
         {
-            rounds.Add(new DeliveryRound(target.Key, outboxes.Level, WindowOf(target.Key).Size));
+            rounds.Add(new DeliveryRound(target.Key, WindowOf(target.Key).Size));
             foreach (var (due, to) in target.GroupBy(static one => one.To).SelectMany(static same => same))
             {
                 rounds[^1].Add(due, to, _retried.NextLimit(due, nowMs));

@@ -21,9 +21,8 @@ internal sealed record BatchPart(DueMessages Due, RoutedKey To, long First)
 internal readonly record struct DeliveryTarget(GroupId Group, bool IsIsolated);
 
 /// <summary>The batches with all messages that were due for one target.</summary>
-/// <param name="level">The level of the sender's group.</param>
 /// <param name="callsMax">The most calls of methods in a batch.</param>
-internal sealed class DeliveryRound(DeliveryTarget target, int level, int callsMax)
+internal sealed class DeliveryRound(DeliveryTarget target, int callsMax)
 {
     // MS6: callers get their turn between two batches. A job costs far less than a method.
     public const int CallsMax = 256;
@@ -39,7 +38,7 @@ internal sealed class DeliveryRound(DeliveryTarget target, int level, int callsM
     public List<List<BatchPart>> Batches { get; } = [];
 
     public OperationPlan ToPlan(List<BatchPart> batch) =>
-        target.Group == default ? MessagePlans.FailUnrouted(batch) : MessagePlans.Deliver(batch, level);
+        target.Group == default ? MessagePlans.FailUnrouted(batch) : MessagePlans.Deliver(batch);
 
     public void Add(DueMessages due, RoutedKey to, int messagesMax)
     {

@@ -13,12 +13,11 @@ internal static class MessagePlans
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Makes the atomic call that takes each part from its outbox, executes it, and removes it there.</summary>
-    public static OperationPlan Deliver(IReadOnlyList<BatchPart> parts, int level)
+    public static OperationPlan Deliver(IReadOnlyList<BatchPart> parts)
     {
-        var isBounded = level >= Levels.BoundsDeliveries;
-        var take = isBounded ? MessageOperations.TakeBatch : MessageOperations.Take;
-        var receive = isBounded ? MessageOperations.ReceiveBatch : MessageOperations.Receive;
-        var settle = isBounded ? MessageOperations.SettleBatch : MessageOperations.Settle;
+        var take = MessageOperations.TakeBatch;
+        var receive = MessageOperations.ReceiveBatch;
+        var settle = MessageOperations.SettleBatch;
         var batchField = take.Fields.Count - 1;
         return ToPlan(
         [
@@ -69,7 +68,6 @@ internal static class MessagePlans
         Parameters = [],
         Fields = steps[^1].Operation.Fields,
         Consistency = Consistency.Atomic,
-        Level = MessageOperations.LevelOf(steps[0].Operation),
         Steps = steps,
         Return = [ResultOf(steps.Length - 1)],
     };

@@ -15,7 +15,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
 
     /// <summary>Whether an operation may need more than the floor, or a newer version of its machine.</summary>
     public static bool IsNeeded(OperationPlan operation) =>
-        operation.VersionMax > MachineDefinition.FirstVersion || operation.RollsStepsBack || operation.Level > Levels.Floor;
+        operation.VersionMax > MachineDefinition.FirstVersion || operation.Level > Levels.Floor;
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     /// <param name="call">The call.</param>

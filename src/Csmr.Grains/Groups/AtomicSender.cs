@@ -127,12 +127,6 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
             return [.. request.Groups.Select(_ => result)];
         }
 
-        if (request.Level < Levels.Floor && request.Groups.Min(groups.FindLevel) >= Levels.Floor)
-        {
-            // The leaders that were just found have told their levels.
-            return await TryOnceAsync(call, build);
-        }
-
         if (request.Groups.Any(group => !groups[group].GetLimit(isOrdered: true).Admit(call.Deadline)))
         {
             return [.. request.Groups.Select(static group => At(group, GroupClient.Overloaded with { IsOrdered = true }))];

@@ -63,6 +63,8 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     public ChannelWaves Waves { get; }
 
+    public bool MayBeLate => true;
+
     public IEnumerable<GroupConnection> All => _groups.Values;
 
     public GroupConnection this[GroupId group] => _groups[group];

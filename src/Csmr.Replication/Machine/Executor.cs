@@ -140,7 +140,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         // Lists and hints read all machines of the group, whichever original group they name.
         if (MessageOperations.IsList(invocation))
         {
-            return new GroupOutboxes(Machines, factory.Level).List(invocation);
+            return new GroupOutboxes(Machines).List(invocation);
         }
 
         if (invocation.Operation.IsHint)

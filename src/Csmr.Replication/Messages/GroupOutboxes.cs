@@ -19,7 +19,7 @@ public sealed class GroupOutboxes
 {
     private readonly (GroupId OriginalGroup, Outbox Outbox)[] _all;
 
-    internal GroupOutboxes(IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> machines, int level)
+    internal GroupOutboxes(IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> machines)
     {
         _all =
         [
@@ -27,12 +27,8 @@ public sealed class GroupOutboxes
                 .OrderBy(static one => one.OriginalGroup.Name, StringComparer.Ordinal)
                 .Select(static one => (one.OriginalGroup, ((IMessageSender)one.Machine).Outbox.Copy())),
         ];
-        Level = level;
         FailingCalls = machines.Sum(static one => (one.Machine as IRetryingMachine)?.FailingCalls ?? 0);
     }
-
-    /// <summary>The level of the group.</summary>
-    public int Level { get; }
 
     /// <summary>The later calls of the group that have failed, and wait for a retry.</summary>
     public long FailingCalls { get; }
@@ -43,7 +39,7 @@ public sealed class GroupOutboxes
     /// <summary>Captures them for any thread. MS1: the messages of steps that may still be rolled back are left out.</summary>
     public static GroupOutboxes Capture(ReplicatedMachine group)
     {
-        var outboxes = new GroupOutboxes(group.Executor.Machines, group.Level);
+        var outboxes = new GroupOutboxes(group.Executor.Machines);
         foreach (var step in group.UndecidedSteps)
         {
             group.Executor.Read(step.Invocation, out var originalGroup);

@@ -54,10 +54,6 @@ public static class MessageOperations
     private static MachineDefinition OfLevel10 { get; } =
         new("messages", "", [.. OfLevel9.Operations, TakeBatch, ReceiveBatch, SettleBatch, DropWaiting, ListWaiting]);
 
-    /// <summary>The lowest level at which groups know an operation.</summary>
-    public static int LevelOf(OperationDefinition operation) =>
-        OfLevel9.Find(operation.Name) is null ? Levels.BoundsDeliveries : Levels.SendsMessages;
-
     /// <summary>Whether an operation executes messages at their receiver.</summary>
     public static bool Receives(string operation) => operation == Receive.Name || operation == ReceiveBatch.Name;
 

@@ -44,7 +44,7 @@ internal sealed class ReleaseReplay
     public static string ManifestOf(ReleasedFiles release) => Repository.At(
         "tests", "Csmr.Simulation.Tests", "Released", release.Level switch
         {
-            < Levels.SecondManifestVersion => "replay.yaml",
+            Levels.First => "replay.yaml",
             < Levels.ThirdManifestVersion => "replay-v2.yaml",
             _ => "replay-v3.yaml",
         });

@@ -2,6 +2,7 @@ using Csmr.Calls.Messages;
 using Csmr.Composition.Programs;
 using Csmr.Replication.Messages;
 using Csmr.TestKit.Machines;
+using Csmr.TestKit.Released;
 
 namespace Csmr.Simulation.Tests.Released;
 
@@ -30,7 +31,7 @@ internal sealed partial class ReplayWalk
             var outboxes = group.CaptureOutboxes();
             foreach (var round in new DeliveryPlanner(plan, locations: null).Begin(outboxes, group.TimeMs))
             {
-                var call = CompositeCall.Of(round.ToPlan(round.Batches[0]), [], null);
+                var call = CompositeCall.Of(EarlierCalls.OfDelivery(round.ToPlan(round.Batches[0]), group.Configuration.Level), [], null);
                 SendProgram([.. call.Destinations.Select(id => _groups[id.Name])], call.Program, "delivered");
             }
 

@@ -5,6 +5,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.TestKit.Machines;
+using Csmr.TestKit.Released;
 
 namespace Csmr.Simulation.Tests.Released;
 
@@ -109,7 +110,8 @@ internal sealed partial class ReplayWalk
         }
 
         TwinGroup[] groups = [.. new[] { source, into }.OrderBy(static group => group.Name, StringComparer.Ordinal)];
-        SendProgram(groups, TransferPrograms.Move(home.Plan.Id, ends[from]!, ends[to], Array.IndexOf(groups, source), into.Plan.Id), "moved", source);
+        var move = TransferPrograms.Move(home.Plan.Id, ends[from]!, ends[to], Array.IndexOf(groups, source), into.Plan.Id, source.Plan.Id);
+        SendProgram(groups, EarlierCalls.OfMove(move), "moved", source);
     }
 
     private void SendProgram(TwinGroup[] groups, CompositeProgram program, string job, TwinGroup? only = null)

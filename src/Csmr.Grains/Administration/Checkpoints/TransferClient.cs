@@ -65,7 +65,7 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
     {
         await RequireRoomAsync(into);
         GroupId[] destinations = [.. new[] { source, into }.OrderBy(static group => group.Name, StringComparer.Ordinal)];
-        var program = TransferPrograms.Move(originalGroup, from, to, Array.IndexOf(destinations, source), into, source, Levels.Floor);
+        var program = TransferPrograms.Move(originalGroup, from, to, Array.IndexOf(destinations, source), into, source);
 
         // Only the group that has the keys gets the request. It takes part when no other operation under way needs them, and tells the other group.
         var steps = await MulticastAsync(destinations, id, program, [source]);
@@ -95,7 +95,7 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         }
 
         var isCut = program.Steps.All(static step => step.Operation == TransferOperations.Cut);
-        command = command with { GiveUp = GiveUpRules.Choose(Levels.Floor, readsOnly: isCut) };
+        command = command with { GiveUp = GiveUpRules.Choose(readsOnly: isCut) };
         var sent = asked is null && groups.Atomic.TrySplit(destinations, command, program) is { } split
             ? await SendSplitAsync(destinations, split)
             : [.. (asked ?? destinations).Select(group => SendAsync(group, command))];

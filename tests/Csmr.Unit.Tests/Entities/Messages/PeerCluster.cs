@@ -12,6 +12,7 @@ using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Services;
+using Csmr.TestKit.Released;
 using Csmr.Unit.Tests.Changes;
 using Csmr.Unit.Tests.Services;
 using Csmr.UserCode;
@@ -127,7 +128,7 @@ internal sealed class PeerCluster : IKeyLocations
         if (source != into)
         {
             GroupId[] both = string.CompareOrdinal(source.Name, into.Name) < 0 ? [source, into] : [into, source];
-            var program = TransferPrograms.Move(home, from, to, Array.IndexOf(both, source), into, source, Levels.Newest);
+            var program = TransferPrograms.Move(home, from, to, Array.IndexOf(both, source), into, source);
             Get(source).Coming.Add(FollowedGroup.Pack(MakeCommand(both, program)));
         }
     }
@@ -280,7 +281,7 @@ internal sealed class PeerCluster : IKeyLocations
     {
         if (round.Batches is [var batch, ..])
         {
-            var call = CompositeCall.Of(round.ToPlan(batch), [], this);
+            var call = CompositeCall.Of(EarlierCalls.OfDelivery(round.ToPlan(batch), Groups[0].Leader.Level), [], this);
             _deliveries.Add(new Delivery(planner, round, Send(call), call.Destinations, NowMs, NowMs + _random.Next(100, 2000)));
         }
         else
@@ -318,7 +319,7 @@ internal sealed class PeerCluster : IKeyLocations
     {
         var call = new MulticastCall(groups, program.ToBytes());
         var packed = (call with { Request = MulticastCall.GetRequestFingerprint(call.Pack()) }).Pack();
-        var giveUp = GiveUpRules.Choose(Groups[0].Leader.Level, readsOnly: false, program);
+        var giveUp = Groups[0].Leader.Level < Levels.GivesCallsUp ? GiveUpRule.Never : GiveUpRules.Choose(readsOnly: false, program);
         return MakeCommand(packed) with { IsComposite = true, GiveUp = giveUp };
     }
 
