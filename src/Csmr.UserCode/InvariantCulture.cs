@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Machines;
 
 namespace Csmr.UserCode;
 
@@ -13,7 +14,7 @@ internal readonly struct InvariantCulture : IDisposable
     {
     }
 
-    /// <summary>Below <see cref="Levels.ExactValues"/>, messages and resources have the server's language.</summary>
+    /// <summary>Below <see cref="Replay.ExactValues"/>, messages and resources have the server's language.</summary>
     public InvariantCulture(bool withMessages) =>
         Set(CultureInfo.InvariantCulture, withMessages ? CultureInfo.InvariantCulture : _ofMessages);
 

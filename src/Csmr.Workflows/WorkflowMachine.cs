@@ -39,7 +39,7 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver, IStreamedStateMachine, ISizedStateMachine
 {
     private WorkflowState _state = new();
-    private int _level = Levels.RunsWorkflows;
+    private int _level = Replay.RunsWorkflows;
 
     public long DueAtMs => _state.Indexes.FindDueTime(settings.GetExpiryDelayMs(_state.Chosen));
 
@@ -55,9 +55,9 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     public MessageFailure? Receive(Message message, in ApplyContext context)
     {
         var arrived = WorkflowEvent.Read(message.Body);
-        if (_level < Levels.EndsWorkflows && EventTypes.IsOfLevel10(arrived.Type))
+        if (_level < Replay.EndsWorkflows && EventTypes.IsOfLevel10(arrived.Type))
         {
-            return new MessageFailure($"The receiver's group has not reached level {Levels.EndsWorkflows} yet.", IsTemporary: true);
+            return new MessageFailure($"The receiver's group has not reached level {Replay.EndsWorkflows} yet.", IsTemporary: true);
         }
 
         var outcome = new Instance(_state, settings, message.To.Key, context.TimeMs) { Level = _level }.Accept(arrived);

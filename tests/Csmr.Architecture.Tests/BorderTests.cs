@@ -1,5 +1,6 @@
 using Csmr.Harness;
 using Csmr.TestKit.Checking;
+using Microsoft.CodeAnalysis.CSharp;
 
 namespace Csmr.Architecture.Tests;
 
@@ -8,6 +9,17 @@ public sealed class BorderTests
 {
     // Lower it when a project shows its internals to one less. Never raise it: make the type public, or move it.
     private const int FriendsOfProjects = 42;
+
+    // These execute logs. Csmr.Composition has the programs of atomic calls, which are entries of a log.
+    private static readonly string[] Replaying =
+        ["Csmr.Composition", "Csmr.Machines", "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows"];
+
+    /// <summary>V12: no group takes calls below the floor, so a branch for such a level in a gateway or a client serves nobody.</summary>
+    [Fact]
+    public void RulesOfReplay_AreNamedOnlyByProjectsThatExecuteLogs() => Assert.Equal(
+        Replaying,
+        ProjectFiles.Sources("src").Where(static path => NamesReplay(File.ReadAllText(Repository.At(path))))
+            .Select(static path => path.Split('/')[1]).Distinct());
 
     [Fact]
     public void Internals_OfTheProjects_AreSharedInNoMorePlaces() => Assert.Equal(
@@ -22,4 +34,7 @@ public sealed class BorderTests
         where !path.StartsWith("src/Csmr.UserCode/", StringComparison.Ordinal)
         where File.ReadAllText(Repository.At(path)).Contains("GetMethodBody", StringComparison.Ordinal)
         select path);
+
+    private static bool NamesReplay(string source) => source.Contains("Replay", StringComparison.Ordinal)
+        && CSharpSyntaxTree.ParseText(source).GetRoot().DescendantTokens().Any(static token => token.Text == "Replay");
 }

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Xunit;
 
 namespace Csmr.TestKit.Machines;
@@ -93,7 +94,7 @@ public abstract class MachineUpgradeContract
     [Fact]
     public void Save_BeforeTheRaise_GivesTheSame() => ForEachRun((generator, earlier, machine) =>
     {
-        if (Machine.Definition.IsPartOfPlatform && Before < Levels.TakesStepsBack)
+        if (Machine.Definition.IsPartOfPlatform && Before < Replay.TakesStepsBack)
         {
             return;
         }

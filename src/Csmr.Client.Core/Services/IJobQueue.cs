@@ -223,7 +223,7 @@ public interface IJobQueue
     Task<long> PurgeAsync(
         string queue, bool dead = false, CallOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes the results of all completed jobs. It needs level 11.</summary>
+    /// <summary>Removes the results of all completed jobs.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -33,7 +33,7 @@ internal sealed record SpreadOperation(
         SpreadOperation[] parts =
             [.. plans.Where(static plan => plan?.RemovedReason is null).Select(static plan => plan?.Spread).OfType<SpreadOperation>()];
         return parts.Length < plans.Count || parts.DistinctBy(static part => part.Operation.Name).Count() > 1 ? null : new(
-            parts[0].Plain with { Name = plans[0]!.Name, NameSince = Levels.SpreadsOperations },
+            parts[0].Plain with { Name = plans[0]!.Name, NameSince = Replay.SpreadsOperations },
             new PartitionRouter(function, 0, [.. parts.Select(static part => part.Router)]),
             [.. parts.SelectMany(static part => part.Spares).Distinct()],
             parts.Select(static part => part.ItemRefusals).Aggregate(StepRefusal.Combine));

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Composition.Methods;
 
 /// <summary>The operations by which a method's entities leave their groups and come back. Each entity has them.</summary>
@@ -47,7 +49,7 @@ public static class EntitySteps
         Summary = "Passes an entity to the step that runs an operation.",
         Access = access,
         IsInternal = true,
-        Level = Levels.JoinsEntities,
+        Level = Replay.JoinsEntities,
         PassesStates = true,
         Parameters = [Key],
         Fields = [new FieldDefinition("result", ValueType.Json, "Always null.", IsNullable: true), DefinePassed(1)],

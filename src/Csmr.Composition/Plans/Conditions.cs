@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Composition.Plans;
 
 /// <summary>True if a condition is false: <c>{not: $held.ok}</c>. In conditions, null counts as false.</summary>
@@ -24,7 +26,7 @@ public sealed record EqualsExpression(Expression Left, Expression Right) : Expre
     {
         var (left, right) = (Left.Evaluate(scope), Right.Evaluate(scope));
         var isSameText = left.Kind == right.Kind ? left == right : JsonExpression.Of(left) == JsonExpression.Of(right);
-        return Value.Of(isSameText || (scope.Level >= Levels.ExactNumbers && HaveEqualNumbers(left, right)));
+        return Value.Of(isSameText || (scope.Level >= Replay.ExactNumbers && HaveEqualNumbers(left, right)));
     }
 
     private static bool HaveEqualNumbers(Value left, Value right) =>

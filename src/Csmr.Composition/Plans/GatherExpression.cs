@@ -27,7 +27,7 @@ public enum Gathering : byte
     IndexNext = 6,
 }
 
-/// <summary>Makes one value of the answers of a store's groups (<see cref="Levels.SpreadsOperations"/>).</summary>
+/// <summary>Makes one value of the answers of a store's groups (<see cref="Replay.SpreadsOperations"/>).</summary>
 /// <param name="Kind">The value.</param>
 /// <param name="Operands">What it is made of; at least one.</param>
 /// <param name="ResultType">Its type.</param>
@@ -40,7 +40,7 @@ public sealed record GatherExpression(Gathering Kind, IReadOnlyList<Expression> 
     public bool IsNullable => Kind is Gathering.Next or Gathering.FirstKey or Gathering.IndexNext;
 
     /// <summary>The level from which groups can read it.</summary>
-    internal int Level => Kind >= Gathering.IndexPage ? Levels.IndexesEntities : Levels.SpreadsOperations;
+    internal int Level => Kind >= Gathering.IndexPage ? Replay.IndexesEntities : Replay.SpreadsOperations;
 
     /// <inheritdoc/>
     public override Value Evaluate(IEvaluationScope scope)

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 
@@ -44,7 +45,7 @@ public enum Arithmetic : byte
 
 /// <summary>
 /// The sum, difference or product of two numbers: <c>{$plus: [$in.amount, $in.fee]}</c>. Null if an operand is no number; below
-/// <see cref="Levels.ExactNumbers"/>, if it is no integer. The result never wraps around, and is never rounded.
+/// <see cref="Replay.ExactNumbers"/>, if it is no integer. The result never wraps around, and is never rounded.
 /// </summary>
 /// <param name="Operator">The operator.</param>
 /// <param name="Left">The left operand.</param>
@@ -63,7 +64,7 @@ public sealed record ArithmeticExpression(Arithmetic Operator, Expression Left, 
         var (left, right) = (EvaluateOperand(Left, scope), EvaluateOperand(Right, scope));
         if (Integer.Of(left) is not { } one || Integer.Of(right) is not { } other)
         {
-            return scope.Level >= Levels.ExactNumbers ? ComputeExactly(left, right, scope) : Value.Null;
+            return scope.Level >= Replay.ExactNumbers ? ComputeExactly(left, right, scope) : Value.Null;
         }
 
         // 128 bits are enough for the sum, difference and product of any two 64-bit integers.
@@ -78,7 +79,7 @@ public sealed record ArithmeticExpression(Arithmetic Operator, Expression Left, 
 
     // The cast of an operand refuses what is no number. Its bytes say 'long' at each level, so that a retry stays the same request.
     private static Value EvaluateOperand(Expression operand, IEvaluationScope scope) =>
-        operand is CastExpression { Target.Carrier: ValueKind.Long } cast && scope.Level >= Levels.ExactNumbers
+        operand is CastExpression { Target.Carrier: ValueKind.Long } cast && scope.Level >= Replay.ExactNumbers
             ? cast.EvaluateAsNumber(scope)
             : operand.Evaluate(scope);
 
@@ -117,7 +118,7 @@ public enum Comparison : byte
 
 /// <summary>
 /// A comparison of two numbers: <c>{atLeast: [$got.balance, $in.amount]}</c>. False if one of them is no number; below
-/// <see cref="Levels.ExactNumbers"/>, if it is no integer.
+/// <see cref="Replay.ExactNumbers"/>, if it is no integer.
 /// </summary>
 /// <param name="Operator">The operator.</param>
 /// <param name="Left">The left operand.</param>
@@ -139,7 +140,7 @@ public sealed record ComparisonExpression(Comparison Operator, Expression Left, 
             return Value.Of(Holds(one.CompareTo(other)));
         }
 
-        return Value.Of(scope.Level >= Levels.ExactNumbers
+        return Value.Of(scope.Level >= Replay.ExactNumbers
             && ExactNumber.Of(left) is { } number && ExactNumber.Of(right) is { } another && Holds(number.CompareTo(another)));
     }
 

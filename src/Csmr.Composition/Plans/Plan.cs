@@ -1,5 +1,6 @@
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 
@@ -133,7 +134,7 @@ public sealed record GroupPlan
     /// <summary>The id of the build of a user's machine in this process; null if the host keeps no builds of it.</summary>
     public string? Build { get; init; }
 
-    /// <summary>The id of that build below <see cref="Levels.OwnLibraries"/>, which servers of earlier releases can load too.</summary>
+    /// <summary>The id of that build below <see cref="Replay.OwnLibraries"/>, which servers of earlier releases can load too.</summary>
     public string? EarlierBuild
     {
         get => field ?? Build;
@@ -144,7 +145,7 @@ public sealed record GroupPlan
     public string? BuildRefusal { get; init; }
 
     /// <summary>The level of the oldest release that can load that build.</summary>
-    public int BuildLevel { get; init; } = Levels.NamesBuilds;
+    public int BuildLevel { get; init; } = Replay.NamesBuilds;
 
     /// <summary>A member of CSMR that the build uses, and that releases below <see cref="BuildLevel"/> lack.</summary>
     public string? BuildLevelCause { get; init; }
@@ -152,7 +153,7 @@ public sealed record GroupPlan
     /// <inheritdoc cref="Plan.IsCalledByWorkflows"/>
     public bool IsCalledByWorkflows { get; init; }
 
-    public string? BuildAt(int level) => level < Levels.OwnLibraries ? EarlierBuild : Build;
+    public string? BuildAt(int level) => level < Replay.OwnLibraries ? EarlierBuild : Build;
 
     /// <summary>The machine's settings.</summary>
     public required MachineSettings Settings { get; init; }
@@ -303,7 +304,7 @@ public sealed record OperationPlan
     /// <summary>Returns the operation with the members that are computed when it is exposed.</summary>
     internal OperationPlan Expose() => this with
     {
-        Level = Math.Max(ProgramLevels.Of(Steps), Parameters.Any(DecimalArgument.IsDeclared) ? Levels.ExactNumbers : Levels.First),
+        Level = Math.Max(ProgramLevels.Of(Steps), Parameters.Any(DecimalArgument.IsDeclared) ? Replay.ExactNumbers : Levels.First),
         VersionMax = GroupVersion.FindHighest(this),
         Versions = GroupVersion.ForAllCalls(this),
     };

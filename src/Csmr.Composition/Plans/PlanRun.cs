@@ -1,6 +1,7 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Model;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
 
@@ -103,7 +104,7 @@ public sealed class PlanRun : IEvaluationScope
     {
         get
         {
-            var plan = _plan.Level >= Levels.FaultsTakeStepsBack && _plan.Steps.Any(static step => step.MayFail || step.TellsAnswer)
+            var plan = _plan.Level >= Replay.FaultsTakeStepsBack && _plan.Steps.Any(static step => step.MayFail || step.TellsAnswer)
                 ? _plan with { Steps = [.. _plan.Steps.Select(static step => step with { MayFail = false, TellsAnswer = false })] }
                 : _plan;
             plan = IsUndoable && plan.Steps.All(static step => step.Require is null) ? plan with { OnRefusal = UndoRule.Keep } : plan;

@@ -66,7 +66,7 @@ public sealed record StepPlan
     /// <summary>Whether <see cref="Require"/> has a condition that <see cref="RefuseAs"/> does not stand for.</summary>
     public bool HasUnnamedRequire { get; init; }
 
-    /// <summary>Whether a fault of the step rolls back the other steps (<see cref="Levels.FaultsTakeStepsBack"/>).</summary>
+    /// <summary>Whether a fault of the step rolls back the other steps (<see cref="Replay.FaultsTakeStepsBack"/>).</summary>
     public bool MayFail { get; init; }
 
     /// <summary>The possible refusals with the settings of the reachable services. By default, all refusals of the operation.</summary>
@@ -93,6 +93,6 @@ public enum UndoRule : byte
     /// <summary>They stay done.</summary>
     Keep = 0,
 
-    /// <summary>They are rolled back (<see cref="Levels.TakesStepsBack"/>).</summary>
+    /// <summary>They are rolled back (<see cref="Replay.TakesStepsBack"/>).</summary>
     Undo = 1,
 }

@@ -1,5 +1,6 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Programs;
 
@@ -43,7 +44,7 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
     /// </summary>
     public Expression ReduceWhen(Expression condition, OperationPlan plan)
     {
-        _asksEarlierLevel = plan.Level < Levels.ExactNumbers;
+        _asksEarlierLevel = plan.Level < Replay.ExactNumbers;
         var reduced = Reduce(condition);
         _asksEarlierLevel = false;
         return reduced;
@@ -152,7 +153,7 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
     {
         public static EarlierLevel Scope { get; } = new();
 
-        public int Level => Levels.ExactNumbers - 1;
+        public int Level => Replay.ExactNumbers - 1;
 
         public Value Argument(int index) => Value.Null;
 

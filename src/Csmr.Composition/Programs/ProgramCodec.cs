@@ -11,7 +11,7 @@ internal static class ProgramCodec
 
     private const byte Version = 1;
 
-    // Of a program that is undoable. Only groups at Levels.TakesStepsBack get one.
+    // Of a program that is undoable. Only groups at Replay.TakesStepsBack get one.
     private const byte UndoableVersion = 2;
 
     // Added to the version: the steps are followed by the stores, and by the store and the marks of each step.
@@ -36,7 +36,7 @@ internal static class ProgramCodec
         /// <summary>The condition that the step requires follows. Only in a program that is undoable.</summary>
         IsRequired = 64,
 
-        /// <summary>Only for groups at <see cref="Levels.FaultsTakeStepsBack"/>.</summary>
+        /// <summary>Only for groups at <see cref="Replay.FaultsTakeStepsBack"/>.</summary>
         MayFail = 128,
     }
 

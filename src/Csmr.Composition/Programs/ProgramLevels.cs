@@ -16,7 +16,7 @@ internal static class ProgramLevels
         for (var i = 0; i < steps.Count; i++)
         {
             level = Math.Max(level, OfStep(steps[i].When, steps[i].Require, steps[i].MayFail, steps[i].Store, steps[i].TellsAnswer));
-            level = Math.Max(level, steps[i].PassesStates ? Levels.JoinsEntities : Levels.First);
+            level = Math.Max(level, steps[i].PassesStates ? Replay.JoinsEntities : Levels.First);
             for (var argument = 0; argument < steps[i].Arguments.Count; argument++)
             {
                 level = Math.Max(level, Of(steps[i].Arguments[argument].Expression));
@@ -31,17 +31,17 @@ internal static class ProgramLevels
         Math.Max(step.Operation.Level, OfAll(step.Arguments)));
 
     private static int OfStep(Expression? when, Expression? require, bool mayFail, StoreGroups? store, bool tellsAnswer) => Math.Max(
-        Math.Max(Math.Max(Of(when), Of(require)), mayFail ? Levels.FaultsTakeStepsBack : Levels.First),
-        Math.Max(store is null ? Levels.First : Levels.SpreadsOperations, tellsAnswer ? Levels.RefusalsTellAnswers : Levels.First));
+        Math.Max(Math.Max(Of(when), Of(require)), mayFail ? Replay.FaultsTakeStepsBack : Levels.First),
+        Math.Max(store is null ? Levels.First : Replay.SpreadsOperations, tellsAnswer ? Replay.RefusalsTellAnswers : Levels.First));
 
     private static int Of(Expression? expression) => expression switch
     {
         null or ConstantExpression or FieldExpression => Levels.First,
         CheckExpression => Levels.HoldsRules,
-        CastExpression or MemberExpression { IsUndeclared: true } => Math.Max(Levels.StepsReadMembers, OfAll(expression.Parts())),
+        CastExpression or MemberExpression { IsUndeclared: true } => Math.Max(Replay.StepsReadMembers, OfAll(expression.Parts())),
         GatherExpression gather => Math.Max(gather.Level, OfAll(expression.Parts())),
-        ArithmeticExpression { NamesFraction: true } or ComparisonExpression { NamesFraction: true } => Levels.ExactNumbers,
-        ArithmeticExpression { Operator: Arithmetic.Times } => Math.Max(Levels.StepsMultiply, OfAll(expression.Parts())),
+        ArithmeticExpression { NamesFraction: true } or ComparisonExpression { NamesFraction: true } => Replay.ExactNumbers,
+        ArithmeticExpression { Operator: Arithmetic.Times } => Math.Max(Replay.StepsMultiply, OfAll(expression.Parts())),
         _ => OfAll(expression.Parts()),
     };
 

@@ -9,7 +9,7 @@ namespace Csmr.Machines.Maps;
 public static class MapCodec
 {
     /// <inheritdoc cref="ITableSource.Tables"/>
-    public static SnapshotTables? FindTables(this in WireReader reader) => (reader.Source as ITableSource)?.Tables;
+    public static SnapshotTables? FindTables(this ref WireReader reader) => (reader.Source as ITableSource)?.Tables;
 
     public static bool IsHead(this WireReader reader) => reader.FindTables()?.FindMap is not null;
 

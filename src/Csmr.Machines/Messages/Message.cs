@@ -27,7 +27,7 @@ public sealed record Message(Receiver To, string Method, byte[] Body)
     /// <summary>The trace of the sender's call, for the job at the end of a chain of messages; null for none.</summary>
     public string? Trace { get; init; }
 
-    /// <summary>At its receiver: the time of its sender at which it was sent. Null below <see cref="Levels.SharesOutboxes"/>.</summary>
+    /// <summary>At its receiver: the time of its sender at which it was sent. Null below <see cref="Replay.SharesOutboxes"/>.</summary>
     public long? SentAtMs { get; init; }
 
     /// <summary>The room that it takes in an outbox.</summary>

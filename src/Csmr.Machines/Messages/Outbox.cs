@@ -47,7 +47,7 @@ public sealed class Outbox
     public OutboxRoom FindRoom(string sender, int level)
     {
         var bytes = Math.Max(0, Math.Min(KeyBytesMax - CountBytes(sender), BytesMax - _bytes));
-        return level < Levels.SharesOutboxes || bytes >= CallBytesMax
+        return level < Replay.SharesOutboxes || bytes >= CallBytesMax
             ? new OutboxRoom(bytes, Full: null)
             : new OutboxRoom(bytes, [.. ListFull(sender).Select(static share => share.To)]);
     }

@@ -25,7 +25,7 @@ public readonly record struct OutboxRoom(long Bytes, Receiver[]? Full)
         return new OutboxRoom(~bytes, full);
     }
 
-    /// <summary>Without shares, it has the form of <see cref="Levels.SendsMessages"/>.</summary>
+    /// <summary>Without shares, it has the form of <see cref="Replay.SendsMessages"/>.</summary>
     public void Write(WireWriter writer)
     {
         if (Full is null)

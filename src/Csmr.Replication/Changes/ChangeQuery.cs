@@ -76,7 +76,7 @@ public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, 
 }
 
 /// <summary>
-/// The part of a <see cref="ChangeQuery"/> whose follower follows keys that are moved (<see cref="Levels.SpreadsOperations"/>).
+/// The part of a <see cref="ChangeQuery"/> whose follower follows keys that are moved (<see cref="Replay.SpreadsOperations"/>).
 /// </summary>
 /// <param name="Group">The group that is asked.</param>
 /// <param name="Store">The groups of the followed store; null for all changes of the group.</param>

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Keys;
@@ -23,7 +24,7 @@ internal static class MoveSteps
     private static Outcome Export(KeyLocations locations, Invocation step, IStateMachine own, in ApplyContext at, int level)
     {
         var exported = locations.Export(ToGroup(step[0]), step[1].AsString(), ToText(step[2]), ToGroup(step[3]), own, at.TimeMs);
-        return level >= Levels.SpreadsOperations ? Outcome.Done([.. exported.Fields, Value.Of(at.Slot.Number)]) : exported;
+        return level >= Replay.SpreadsOperations ? Outcome.Done([.. exported.Fields, Value.Of(at.Slot.Number)]) : exported;
     }
 
     private static GroupId ToGroup(Value name) => new(name.AsString());

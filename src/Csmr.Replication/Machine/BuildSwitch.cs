@@ -53,14 +53,14 @@ public static class BuildSwitch
 
         var heirs = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().ToList();
         var gaps = heirs.OfType<IMigratingMachine>().Select(former => former.FindLostMigration(next.Type));
-        if (factory.Level >= Levels.MigratesEntities && factory.Build is not null
+        if (factory.Level >= Replay.MigratesEntities && factory.Build is not null
             && gaps.FirstOrDefault(static one => one is not null) is { } gap)
         {
             return Outcome.Refused("build.lacks-migration", gap);
         }
 
         var renames = heirs.Select(former => former.FindRename(next.Type));
-        if (factory.Level >= Levels.RefusesRenames && factory.Build is not null
+        if (factory.Level >= Replay.RefusesRenames && factory.Build is not null
             && renames.FirstOrDefault(static one => one is not null) is { } rename)
         {
             return Outcome.Refused(Renames, rename);

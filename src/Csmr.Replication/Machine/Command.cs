@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <summary>
@@ -34,11 +36,11 @@ public readonly record struct Command(
 
     /// <summary>
     /// For a composite operation with a suggested clock: whether its groups may execute steps before its timestamp is final (M7). All of them have the level
-    /// <see cref="Levels.ExecutesTentatively"/>. It is not part of the request, and may differ between tries.
+    /// <see cref="Replay.ExecutesTentatively"/>. It is not part of the request, and may differ between tries.
     /// </summary>
     public bool AllowsTentative { get; init; }
 
-    /// <summary>For a composite operation whose groups all have <see cref="Levels.GivesCallsUp"/>. It may differ between tries.</summary>
+    /// <summary>For a composite operation whose groups all have <see cref="Replay.GivesCallsUp"/>. It may differ between tries.</summary>
     public GiveUpRule GiveUp { get; init; }
 
     /// <summary>The call's <c>traceparent</c>, or null. It is not part of the request, and may differ between tries.</summary>
@@ -57,7 +59,7 @@ public readonly record struct Command(
     private ReadOnlySpan<byte> Content => IsComposite ? Multicast.MulticastCall.GetContent(Invocation.Span) : Keys.MovedKeyCall.Unwrap(Invocation).Span;
 
     /// <summary>
-    /// Computes the fingerprint that is kept at a level. From <see cref="Levels.MembersInAnyOrder"/> on, its upper half is the same whatever the order of members, and its lower half as before: gateways
+    /// Computes the fingerprint that is kept at a level. From <see cref="Replay.MembersInAnyOrder"/> on, its upper half is the same whatever the order of members, and its lower half as before: gateways
     /// tell that of calls whose keys were moved, and results are kept with it from before the raise.
     /// </summary>
     internal ulong GetFingerprint(int level)
@@ -68,7 +70,7 @@ public readonly record struct Command(
         }
 
         // Without an idempotency key or a client session, only the gateway repeats a request, with the same bytes.
-        var ignoresOrder = level >= Levels.MembersInAnyOrder && (IsCallerSession || Id.Sequence == 1);
+        var ignoresOrder = level >= Replay.MembersInAnyOrder && (IsCallerSession || Id.Sequence == 1);
         return ignoresOrder && OrderIndependentHash.TryMake(Content, out var contentHash) ? (uint)Request | (contentHash & ~(ulong)uint.MaxValue) : Request;
     }
 
@@ -81,7 +83,7 @@ public readonly record struct Command(
 
     /// <summary>Whether two fingerprints belong to one request. They only reveal callers' mistakes, so one equal half is enough.</summary>
     internal static bool AreSame(ulong one, ulong other, int level) =>
-        one == other || (level >= Levels.MembersInAnyOrder && ((uint)one == (uint)other || one >> 32 == other >> 32));
+        one == other || (level >= Replay.MembersInAnyOrder && ((uint)one == (uint)other || one >> 32 == other >> 32));
 
     public void Write(WireWriter writer)
     {
@@ -105,8 +107,8 @@ public readonly record struct Command(
 
     /// <summary>V2: whether each release of a level can read the command.</summary>
     internal bool IsKnownAt(int level) =>
-        (GiveUp == GiveUpRule.Never || level >= Levels.GivesCallsUp) && (Trace is null || level >= Levels.KeepsTraces)
-        && (GiveUp != GiveUpRule.UntilBegun || level >= Levels.BoundsDeliveries) && (!MustNotGrow || level >= Levels.ForbidsGrowth);
+        (GiveUp == GiveUpRule.Never || level >= Replay.GivesCallsUp) && (Trace is null || level >= Replay.KeepsTraces)
+        && (GiveUp != GiveUpRule.UntilBegun || level >= Replay.BoundsDeliveries) && (!MustNotGrow || level >= Replay.ForbidsGrowth);
 
     /// <summary>Reads the output of <see cref="Write"/>; the invocation is a slice of the bytes.</summary>
     /// <exception cref="WireFormatException">The bytes are no command.</exception>
@@ -145,7 +147,7 @@ public readonly record struct Command(
 /// <summary>When a group may give up a composite operation that waits too long.</summary>
 public enum GiveUpRule : byte
 {
-    /// <summary>One of its groups is below <see cref="Levels.GivesCallsUp"/>.</summary>
+    /// <summary>One of its groups is below <see cref="Replay.GivesCallsUp"/>.</summary>
     Never = 0,
 
     /// <summary>It writes. A group may give it up until the other groups can rely on its part (M10).</summary>

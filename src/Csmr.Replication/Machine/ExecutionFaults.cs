@@ -32,5 +32,5 @@ internal sealed class ExecutionFaults(MachineFactory factory)
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
     private bool IsMissingAssembly(Exception exception) =>
-        factory.Level >= Levels.StopsWithoutAssembly && LocalFailures.IsOfAssembly(exception);
+        factory.Level >= Replay.StopsWithoutAssembly && LocalFailures.IsOfAssembly(exception);
 }

@@ -73,7 +73,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     /// <summary>Whether an earlier answer is no longer valid. An example is the answer to a lock request whose lease has ended.</summary>
     public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>
-        factory.Level >= Levels.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;
+        factory.Level >= Replay.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;
 
     public Outcome Execute(ReadOnlyMemory<byte> packed, in ApplyContext context, bool isRead)
     {
@@ -309,7 +309,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private Outcome ExecuteTransfer(Invocation invocation, in ApplyContext context, bool isCommit)
     {
         var outcome = _transfer.Execute(invocation, context, ref _machine, Locations);
-        _isStateReplaced = isCommit && outcome.IsDone && factory.Level >= Levels.RestoreEndsAnswers;
+        _isStateReplaced = isCommit && outcome.IsDone && factory.Level >= Replay.RestoreEndsAnswers;
         return outcome;
     }
 

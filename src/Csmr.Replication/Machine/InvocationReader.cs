@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Messages;
 
@@ -42,7 +43,7 @@ internal sealed class InvocationReader(MachineFactory factory, GroupId self)
             }
 
             reader = new WireReader(packed);
-            if (factory.Level >= Levels.SendsMessages
+            if (factory.Level >= Replay.SendsMessages
                 && Invocation.Read(ref reader, MessageOperations.DefinitionAt(factory.Level)) is { } step)
             {
                 return step;

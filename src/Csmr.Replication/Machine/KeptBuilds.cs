@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <summary>G3: the builds that a server keeps for a group.</summary>
@@ -15,7 +17,7 @@ public sealed record KeptBuilds(string[] Ids, string? First, bool IsReleased)
         snapshotBuild == running && snapshot >= lastAtStart;
 
     /// <summary>Whether the log of a server that has agreed to this level may have switches of builds.</summary>
-    public static bool MaySwitch(int level) => level >= Levels.NamesBuilds;
+    public static bool MaySwitch(int level) => level >= Replay.NamesBuilds;
 
     /// <summary>The server starts. If no group can have switched, the new build executes all.</summary>
     public KeptBuilds Start(string running, int level) =>
@@ -23,11 +25,11 @@ public sealed record KeptBuilds(string[] Ids, string? First, bool IsReleased)
         : Ids[^1] == running ? this
         : new([.. Ids.Except([running]), running], First, IsReleased: false);
 
-    /// <summary>The server starts with a build that has another id below <see cref="Levels.OwnLibraries"/>. The log may get both.</summary>
+    /// <summary>The server starts with a build that has another id below <see cref="Replay.OwnLibraries"/>. The log may get both.</summary>
     public KeptBuilds Start(string running, string earlier, int level) =>
-        level >= Levels.OwnLibraries && !Ids.Contains(earlier) ? Start(running, level)
+        level >= Replay.OwnLibraries && !Ids.Contains(earlier) ? Start(running, level)
         : MaySwitch(level) && Ids.TakeLast(2).SequenceEqual([earlier, running]) ? this
-        : Start(earlier, level).Start(running, Levels.NamesBuilds);
+        : Start(earlier, level).Start(running, Replay.NamesBuilds);
 
     /// <summary>The build before the last one stays: a leader that has heard this server run it may still propose it.</summary>
     public KeptBuilds Release() => new([.. Ids.TakeLast(2)], null, IsReleased: true);

@@ -1,8 +1,10 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <summary>
 /// R3: the place of a group's last restore among the executed requests. Answers in front of that place describe a state that is gone.
-/// Part of the replicated state from <see cref="Levels.RestoreEndsAnswers"/> on.
+/// Part of the replicated state from <see cref="Replay.RestoreEndsAnswers"/> on.
 /// </summary>
 /// <param name="at">The log entry that has replaced the state; <see cref="Slot.None"/> if none has.</param>
 /// <param name="by">The request that did so.</param>
@@ -23,7 +25,7 @@ internal sealed class LastRestore(Slot at = default, RequestId by = default)
     /// <param name="level">The group's level.</param>
     public void OnExecuted(RequestId id, Slot slot, int level)
     {
-        if (slot == At && id != by && level >= Levels.RestoreSplitsEntry)
+        if (slot == At && id != by && level >= Replay.RestoreSplitsEntry)
         {
             _behind.Add(id);
         }
@@ -37,11 +39,11 @@ internal sealed class LastRestore(Slot at = default, RequestId by = default)
 
     /// <summary>Packs it for a snapshot.</summary>
     /// <param name="level">The group's level.</param>
-    /// <returns>The bytes; none below <see cref="Levels.RestoreEndsAnswers"/>.</returns>
+    /// <returns>The bytes; none below <see cref="Replay.RestoreEndsAnswers"/>.</returns>
     public byte[] Pack(int level)
     {
         var writer = new WireWriter();
-        if (level >= Levels.RestoreEndsAnswers)
+        if (level >= Replay.RestoreEndsAnswers)
         {
             writer.VarUInt((ulong)At.Number);
             by.Write(writer);
@@ -60,7 +62,7 @@ internal sealed class LastRestore(Slot at = default, RequestId by = default)
     /// <exception cref="WireFormatException">The bytes are no such output.</exception>
     public static LastRestore Read(ref WireReader reader, int level)
     {
-        var restore = level >= Levels.RestoreEndsAnswers ? new LastRestore(new Slot(reader.Number()), RequestId.Read(ref reader)) : new();
+        var restore = level >= Replay.RestoreEndsAnswers ? new LastRestore(new Slot(reader.Number()), RequestId.Read(ref reader)) : new();
         for (var left = restore.HasList(level) ? reader.Count(IdBytesMin) : 0; left > 0; left--)
         {
             restore._behind.Add(RequestId.Read(ref reader));
@@ -69,5 +71,5 @@ internal sealed class LastRestore(Slot at = default, RequestId by = default)
         return restore;
     }
 
-    private bool HasList(int level) => level >= Levels.RestoreSplitsEntry && At != Slot.None;
+    private bool HasList(int level) => level >= Replay.RestoreSplitsEntry && At != Slot.None;
 }

@@ -177,11 +177,11 @@ public sealed class ReplicatedMachine
             {
                 Receive(proposal);
             }
-            else if (ChannelBundle.IsOne(proposal) && Level >= Levels.BundlesMessages)
+            else if (ChannelBundle.IsOne(proposal) && Level >= Replay.BundlesMessages)
             {
                 Array.ForEach(ChannelBundle.Unpack(proposal), Receive);
             }
-            else if (GroupNotice.IsOne(proposal) && Level >= Levels.GivesCallsUp)
+            else if (GroupNotice.IsOne(proposal) && Level >= Replay.GivesCallsUp)
             {
                 TakeNotice(proposal);
             }
@@ -228,7 +228,7 @@ public sealed class ReplicatedMachine
     public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax, _multicast.IsBlocked);
 
     /// <inheritdoc cref="StuckCalls.FindOldestMs"/>
-    public long? FindOldestWaitMs() => Level >= Levels.GivesCallsUp ? _multicast.FindOldestWaitMs() : null;
+    public long? FindOldestWaitMs() => Level >= Replay.GivesCallsUp ? _multicast.FindOldestWaitMs() : null;
 
     /// <summary>Finds the arrival of the oldest one of <see cref="Pending"/>; null if there is none.</summary>
     public long? FindOldestPendingMs() => _multicast.IsIdle ? null : _multicast.Pending.FirstOrDefault()?.SinceMs;

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -44,6 +45,6 @@ internal static class ServedKeys
         this Executor executor, ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup) =>
         MovedKeyCall.IsPacked(packed.Span)
         && originalGroup == executor.Self
-        && executor.Factory.Level >= Levels.ListsMovedKeys
+        && executor.Factory.Level >= Replay.ListsMovedKeys
         && invocation.Operation is { Access: OperationAccess.Read } or { ChangesNothing: true };
 }

@@ -77,7 +77,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
     public static StagedState Read(ref WireReader reader, MachineFactory factory)
     {
         var id = reader.String();
-        var version = factory.Level >= Levels.StagesVersions ? reader.Number() : MachineDefinition.FirstVersion;
+        var version = factory.Level >= Replay.StagesVersions ? reader.Number() : MachineDefinition.FirstVersion;
         SnapshotRules.Require(version >= MachineDefinition.FirstVersion && version <= factory.Version, $"a state of version {version} is staged in a group of version {factory.Version}");
         var staged = new StagedState(id, (int)version, factory) { Parts = reader.Number() };
         if (reader.Bool())
@@ -119,7 +119,7 @@ internal sealed class StagedView(string id, int version, long parts, ReadOnlyMem
     {
         var writer = new WireWriter(256);
         writer.String(id);
-        if (level >= Levels.StagesVersions)
+        if (level >= Replay.StagesVersions)
         {
             writer.VarUInt((uint)version);
         }

@@ -157,7 +157,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         Cuts.Add(StateCut.Make(id, slot, machine, locations, hasRequests ? CaptureRequests() : []));
         var ranges = locations.All.SelectMany(static place => new[] { Value.Of(place.OriginalGroup.Name), place.Range.ToValue() });
         Value[] last = hasRequests ? [Value.Of(factory.Version), Value.Of(true)]
-            : factory.Level >= Levels.StagesVersions ? [Value.Of(factory.Version)]
+            : factory.Level >= Replay.StagesVersions ? [Value.Of(factory.Version)]
             : [];
         return Outcome.Done([Value.Of(slot.Number), .. ranges, .. last]);
     }

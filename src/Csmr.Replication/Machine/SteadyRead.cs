@@ -1,8 +1,10 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <summary>
 /// A query of an index that is answered only if its answer has stayed the same since a slot (IX5). It is a read, and never enters the
-/// log. Sent only from <see cref="Levels.ReadsIndexesWithoutLog"/> on.
+/// log. Sent only from <see cref="Replay.ReadsIndexesWithoutLog"/> on.
 /// </summary>
 /// <param name="Since">The slot of an earlier reply to such a read; <see cref="Slot.None"/> for none.</param>
 /// <param name="Query">The packed invocation.</param>

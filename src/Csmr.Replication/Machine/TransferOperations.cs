@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Machine;
 
 /// <summary>
@@ -81,26 +83,26 @@ public static class TransferOperations
     private static readonly ParameterDefinition Id = new("id", ValueType.String, "What it is brought, or cut, for.");
 
     private static readonly ParameterDefinition Identity =
-        new("identity", ValueType.String, "The identity that a new cluster gets.") { IsOptional = true, Since = Levels.KeepsIdentity };
+        new("identity", ValueType.String, "The identity that a new cluster gets.") { IsOptional = true, Since = Replay.KeepsIdentity };
 
     /// <summary>The definition with which their invocations are read.</summary>
     internal static MachineDefinition Definition { get; } = new("$group", "What every group can do.",
     [
         Of(Cut, Id),
-        Of(Stage, Id, new ParameterDefinition("version", ValueType.Long, "The version of the machine that has written the state.") { IsOptional = true, Since = Levels.StagesVersions }),
+        Of(Stage, Id, new ParameterDefinition("version", ValueType.Long, "The version of the machine that has written the state.") { IsOptional = true, Since = Replay.StagesVersions }),
         Of(Load, Id, new ParameterDefinition("part", ValueType.Long, "Its number, from 0."), new ParameterDefinition("bytes", ValueType.Json, "The part; the bytes are no JSON.")),
         Of(Ready, Id, new ParameterDefinition("parts", ValueType.Long, "How many there are."), Identity),
         Of(Commit, Id, Identity),
-        Of(Identify, Identity) with { Since = Levels.KeepsIdentity },
+        Of(Identify, Identity) with { Since = Replay.KeepsIdentity },
         Of(Discard, Id),
         Of(
             BuildSwitch.Operation,
             new("from", ValueType.String, "The last build."),
             new("to", ValueType.String, "The next build."),
-            new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Levels.ComparesStoredTypes })
-            with { Since = Levels.NamesBuilds },
-        Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
-        Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.ErasesData },
+            new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Replay.ComparesStoredTypes })
+            with { Since = Replay.NamesBuilds },
+        Of(Verify, Id) with { Since = Replay.VerifiesReplicas },
+        Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Replay.ErasesData },
         Of(DropAnswers, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.KeepsKeys },
         Of(Refuse, Id, new("requests", ValueType.Json, "A part of them; the bytes are no JSON.")) with { Since = Levels.KeepsKeys },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
@@ -147,7 +149,7 @@ public static class TransferOperations
     }
 
     private static ParameterDefinition Source(string name, ValueType type, string summary) =>
-        new(name, type, summary) { IsOptional = true, Since = Levels.SpreadsOperations };
+        new(name, type, summary) { IsOptional = true, Since = Replay.SpreadsOperations };
 
     private static OperationDefinition Of(string name, params ParameterDefinition[] parameters) =>
         new() { Name = name, Summary = name, Access = OperationAccess.Update, Parameters = parameters, Fields = [] };

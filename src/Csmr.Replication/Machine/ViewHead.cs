@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Verifying;
 
@@ -50,9 +51,9 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         var level = AppliedConfiguration.Read(head.Configuration).Level;
         SnapshotRules.Require(level > Levels.First == isAbove, $"a snapshot of level {level} has format {format}");
         head = head with { Level = level, HasKeyLocations = format is ReplicatedMachine.MovedKeysSnapshotFormat or ReplicatedMachine.MovedKeysSnapshotFormat + AboveFirstLevel };
-        head = head with { Build = level >= Levels.NamesBuilds && reader.String() is { Length: > 0 } build ? build : null };
-        head = head with { Identity = level >= Levels.KeepsIdentity && reader.String() is { Length: > 0 } identity ? identity : null };
-        head = head with { Suspicion = level >= Levels.LogsVerdicts ? Suspicion.Read(ref reader) : Suspicion.None };
+        head = head with { Build = level >= Replay.NamesBuilds && reader.String() is { Length: > 0 } build ? build : null };
+        head = head with { Identity = level >= Replay.KeepsIdentity && reader.String() is { Length: > 0 } identity ? identity : null };
+        head = head with { Suspicion = level >= Replay.LogsVerdicts ? Suspicion.Read(ref reader) : Suspicion.None };
         SnapshotRules.Require(head.TimeMs >= 0, "the time of a snapshot is before all time");
         return head;
     }
@@ -63,17 +64,17 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         writer.VarUInt((ulong)Slot.Number);
         writer.VarInt(TimeMs);
         writer.Bytes(Configuration.Span);
-        if (Level >= Levels.NamesBuilds)
+        if (Level >= Replay.NamesBuilds)
         {
             writer.String(Build ?? "");
         }
 
-        if (Level >= Levels.KeepsIdentity)
+        if (Level >= Replay.KeepsIdentity)
         {
             writer.String(Identity ?? "");
         }
 
-        if (Level >= Levels.LogsVerdicts)
+        if (Level >= Replay.LogsVerdicts)
         {
             Suspicion.WriteFields(writer);
         }

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Messages;
 
 /// <summary>
@@ -21,7 +23,7 @@ public static class MessageOperations
     public static OperationDefinition Settle { get; } = Define(
         "#settle", "Removes the delivered messages.", OperationAccess.Update, [.. OrderingKey, Text("receipt") with { IsOptional = true }]);
 
-    /// <summary>The next three take the place of the three above from <see cref="Levels.BoundsDeliveries"/> on.</summary>
+    /// <summary>The next three take the place of the three above from <see cref="Replay.BoundsDeliveries"/> on.</summary>
     public static OperationDefinition TakeBatch { get; } = Take with
     {
         Name = "#take-batch",
@@ -57,7 +59,7 @@ public static class MessageOperations
     /// <summary>Whether an operation executes messages at their receiver.</summary>
     public static bool Receives(string operation) => operation == Receive.Name || operation == ReceiveBatch.Name;
 
-    internal static MachineDefinition DefinitionAt(int level) => level >= Levels.BoundsDeliveries ? OfLevel10 : OfLevel9;
+    internal static MachineDefinition DefinitionAt(int level) => level >= Replay.BoundsDeliveries ? OfLevel10 : OfLevel9;
 
     internal static bool Has(Invocation call) => call.Operation.Name[0] == Mark;
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
@@ -70,7 +71,7 @@ internal sealed class AtomicMulticast : IOrderedActions
     /// <summary>The memory of pending operations and channels, in bytes. It is the same at every replica.</summary>
     public long PendingBytes => _order.Bytes + Channels.UnacknowledgedBytes + _undecided.Bytes;
 
-    bool IOrderedActions.WaitsForExposure => _sessions.Level >= Levels.GivesCallsUp;
+    bool IOrderedActions.WaitsForExposure => _sessions.Level >= Replay.GivesCallsUp;
 
     // What waits for a missing group takes no room from other calls. It does not grow (M8).
     private bool IsFull => IsFullWithout(default) && IsFullWithout(_stuck.Measure());
@@ -150,7 +151,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         OrderSnapshot.Write(_order, writer, level);
         _rounds.Snapshot(writer);
         Channels.Snapshot(writer, level);
-        if (level >= Levels.ResetsGroups)
+        if (level >= Replay.ResetsGroups)
         {
             _resets.Snapshot(writer);
         }
@@ -175,7 +176,7 @@ internal sealed class AtomicMulticast : IOrderedActions
 
         _rounds.Restore(ref reader);
         Channels.Restore(ref reader, level);
-        if (level >= Levels.ResetsGroups)
+        if (level >= Replay.ResetsGroups)
         {
             _resets.Restore(ref reader);
         }

@@ -1,10 +1,11 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast;
 
 /// <summary>
 /// The batches of several groups for one receiver, as one proposal. M14: the receiver takes them as if they were the proposals of one
-/// entry. Only from <see cref="Levels.BundlesMessages"/> on.
+/// entry. Only from <see cref="Replay.BundlesMessages"/> on.
 /// </summary>
 public static class ChannelBundle
 {

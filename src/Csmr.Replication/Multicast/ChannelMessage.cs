@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -22,20 +23,20 @@ internal abstract record ChannelMessage(RequestId Id, CallReference? Reference =
         /// <summary>A proposal of a group in which nothing conflicts with the operation.</summary>
         ProposedFree = 6,
 
-        /// <summary>From level <see cref="Levels.TakesStepsBack"/> on.</summary>
+        /// <summary>From level <see cref="Replay.TakesStepsBack"/> on.</summary>
         Voted = 7,
 
-        /// <summary>A proposal of a group that has executed steps tentatively. From level <see cref="Levels.ExecutesTentatively"/> on.</summary>
+        /// <summary>A proposal of a group that has executed steps tentatively. From level <see cref="Replay.ExecutesTentatively"/> on.</summary>
         ProposedWithResults = 8,
 
-        /// <summary>From level <see cref="Levels.GivesCallsUp"/> on, as the next one.</summary>
+        /// <summary>From level <see cref="Replay.GivesCallsUp"/> on, as the next one.</summary>
         ProposedFirm = 9,
         GivenUp = 10,
 
-        /// <summary>From level <see cref="Levels.ResetsGroups"/> on.</summary>
+        /// <summary>From level <see cref="Replay.ResetsGroups"/> on.</summary>
         Greeting = 11,
 
-        /// <summary>Only from <see cref="Levels.SharesRuns"/> on.</summary>
+        /// <summary>Only from <see cref="Replay.SharesRuns"/> on.</summary>
         ProposedWithOffer = 12,
 
         /// <summary>A reference and a vote without its call follow. Only from <see cref="Levels.SplitsCalls"/> on.</summary>

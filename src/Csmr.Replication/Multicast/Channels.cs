@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast;
@@ -202,7 +203,7 @@ internal sealed class Channels(GroupId self)
                 writer.Bytes(message);
             }
 
-            if (level >= Levels.GivesCallsUp)
+            if (level >= Replay.GivesCallsUp)
             {
                 writer.Bool(channel.IsSilent);
                 writer.Bool(channel.IsClosed);
@@ -228,7 +229,7 @@ internal sealed class Channels(GroupId self)
                 UnacknowledgedBytes += message.Length;
             }
 
-            (channel.IsSilent, channel.IsClosed) = level >= Levels.GivesCallsUp ? (reader.Bool(), reader.Bool()) : default;
+            (channel.IsSilent, channel.IsClosed) = level >= Replay.GivesCallsUp ? (reader.Bool(), reader.Bool()) : default;
             SnapshotRules.Require(channel.Trimmed <= long.MaxValue - channel.Unacknowledged.Count, "a channel ends beyond every number");
             _peers.Add(name, channel);
             last = name;

@@ -1,9 +1,10 @@
+using Csmr.Machines;
 using Csmr.Replication.Multicast.Resets;
 using Csmr.Replication.Verifying;
 
 namespace Csmr.Replication.Multicast;
 
-/// <summary>A proposal that tells a group about trouble, and is no command. From <see cref="Levels.GivesCallsUp"/> on.</summary>
+/// <summary>A proposal that tells a group about trouble, and is no command. From <see cref="Replay.GivesCallsUp"/> on.</summary>
 public abstract record GroupNotice
 {
     // Batches of commands have format 1, and those of channels 2.

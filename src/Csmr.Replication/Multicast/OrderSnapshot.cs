@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast;
@@ -12,7 +13,7 @@ internal sealed class OrderSnapshot(GroupId self, StepExecutor steps)
 
     public static void Write(ExecutionOrder order, WireWriter writer, int level)
     {
-        if (level >= Levels.KeepsFootprints)
+        if (level >= Replay.KeepsFootprints)
         {
             writer.VarUInt((uint)order.All.Count);
             foreach (var operation in order.All)
@@ -30,7 +31,7 @@ internal sealed class OrderSnapshot(GroupId self, StepExecutor steps)
 
     public void Read(ExecutionOrder order, ref WireReader reader, int level)
     {
-        for (var left = level >= Levels.KeepsFootprints ? reader.Count(2) : 0; left > 0; left--)
+        for (var left = level >= Replay.KeepsFootprints ? reader.Count(2) : 0; left > 0; left--)
         {
             _footprints.Enqueue(ReadFootprint(ref reader));
         }
@@ -38,7 +39,7 @@ internal sealed class OrderSnapshot(GroupId self, StepExecutor steps)
         var count = _footprints.Count;
         order.Restore(ref reader, (ref source) => ReadOperation(ref source, level));
         SnapshotRules.Require(
-            level < Levels.KeepsFootprints || count == order.All.Count, "there are more footprints than operations, or fewer");
+            level < Replay.KeepsFootprints || count == order.All.Count, "there are more footprints than operations, or fewer");
         foreach (var composite in ListTimed(order, level))
         {
             composite.StepsAtMs = reader.VarInt();
@@ -46,7 +47,7 @@ internal sealed class OrderSnapshot(GroupId self, StepExecutor steps)
     }
 
     private static IEnumerable<Composite> ListTimed(ExecutionOrder order, int level) =>
-        level >= Levels.KeysEndOnTime ? order.All.OfType<Composite>() : [];
+        level >= Replay.KeysEndOnTime ? order.All.OfType<Composite>() : [];
 
     private OrderedOperation ReadOperation(ref WireReader reader, int level)
     {

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
@@ -235,7 +236,7 @@ internal sealed class Composite : OrderedOperation
             SnapshotImages(writer);
         }
 
-        if (level >= Levels.GivesCallsUp)
+        if (level >= Replay.GivesCallsUp)
         {
             writer.VarUInt(Unpromised);
             writer.Bool(IsOverdue);
@@ -276,7 +277,7 @@ internal sealed class Composite : OrderedOperation
             RestoreImages(ref reader);
         }
 
-        if (level >= Levels.GivesCallsUp)
+        if (level >= Replay.GivesCallsUp)
         {
             Unpromised = reader.VarUInt();
             IsOverdue = reader.Bool();
@@ -287,7 +288,7 @@ internal sealed class Composite : OrderedOperation
         }
     }
 
-    private bool HasImages(int level) => Run.IsUndoable || ((!IsFinal || level >= Levels.GivesCallsUp) && Command.AllowsTentative);
+    private bool HasImages(int level) => Run.IsUndoable || ((!IsFinal || level >= Replay.GivesCallsUp) && Command.AllowsTentative);
 
     /// <summary>U4: a replica that is restored from this goes on alike. The verdict is not written, because it follows from the votes.</summary>
     private void SnapshotVotes(WireWriter writer)

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Multicast;
 
 /// <summary>With its proposal, a group offers to run the method of an operation over two groups itself (<see cref="SharedRuns"/>).</summary>
@@ -9,7 +11,7 @@ internal sealed record RunOffer(string Build, int Level, Value Home)
     public static RunOffer Read(ref WireReader reader)
     {
         var (build, level, home) = (reader.String(), reader.Number(), reader.Value());
-        return level is >= Levels.SharesRuns and <= int.MaxValue
+        return level is >= Replay.SharesRuns and <= int.MaxValue
             ? new RunOffer(build, (int)level, home)
             : throw new WireFormatException($"a group offers a run at level {level}");
     }

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -16,7 +17,7 @@ internal sealed class SharedRuns(MachineFactory factory, MethodExecutor methods,
     /// <summary>Makes the offer of a group that has executed its tentative steps; null if it has none.</summary>
     public RunOffer? MakeOffer(Composite composite)
     {
-        if (factory.Level < Levels.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
+        if (factory.Level < Replay.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
             || composite.Run.Method is not { } method || !methods.CanRun(method.Operation)
             || CountTaken(composite, method) is not { } bytes)
         {

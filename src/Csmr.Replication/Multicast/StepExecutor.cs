@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -26,7 +27,7 @@ internal sealed class StepExecutor(
             var run = language.Start(call.Program, _getLevel);
             return Enumerable.Range(0, run.StepCount).All(step => run.GetGroup(step) < call.Destinations.Count)
                 && sessions.Level >= run.Level
-                && (!run.IsUndoable || sessions.Level >= Levels.TakesStepsBack) ? (call, run) : null;
+                && (!run.IsUndoable || sessions.Level >= Replay.TakesStepsBack) ? (call, run) : null;
         }
         catch (WireFormatException)
         {
@@ -58,7 +59,7 @@ internal sealed class StepExecutor(
 
         if (executor.ServesKeyOf(step.Invocation, out var originalGroup, out _))
         {
-            if (composite.StepsAtMs == 0 && sessions.Level >= Levels.KeysEndOnTime)
+            if (composite.StepsAtMs == 0 && sessions.Level >= Replay.KeysEndOnTime)
             {
                 composite.StepsAtMs = entry.TimeMs;
             }

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast.Resets;
 using Csmr.Replication.Ports;
@@ -277,7 +278,7 @@ internal sealed class VoteRounds(
             tentative.Settle(round, composite, final);
             order.Finalize(composite, final);
         }
-        else if (requests.Level >= Levels.ExecutesTentatively)
+        else if (requests.Level >= Replay.ExecutesTentatively)
         {
             // M7: a later try of the operation gets a larger clock in every group, so its tentative answers do not match those of this try.
             clock.AdvanceTo(round.LargestClock);

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Paxos;
 
 /// <summary>
@@ -59,7 +61,7 @@ public sealed class GroupConfiguration
     /// <returns>Null, or what exceeds its limit and what to do.</returns>
     public string? FindExcess() => Members.Count > MembersMax ? $"a group can have {MembersMax} replicas: remove one first"
         : NextId > MessageCodec.OrdinalMax ? $"the group has had {MessageCodec.OrdinalMax} replicas, and ids are never used again: restore a checkpoint of it into a new group"
-        : NextId > FirstIdsMax && Level < Levels.ManyReplicaIds ? $"the group has had {FirstIdsMax} replicas, and can have more only after the upgrade of the cluster: finish it first (csmr upgrade finish)"
+        : NextId > FirstIdsMax && Level < Replay.ManyReplicaIds ? $"the group has had {FirstIdsMax} replicas, and can have more only after the upgrade of the cluster: finish it first (csmr upgrade finish)"
         : null;
 
     /// <summary>The configuration that a group is formed with.</summary>

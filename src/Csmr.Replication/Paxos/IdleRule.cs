@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Paxos;
 
 /// <summary>
@@ -51,7 +53,7 @@ public sealed class IdleRule(ILogNode node)
         _ticks++;
         var (status, before) = (node.Status, _seen);
         _seen = (status.Role, status.Promised, status.Last, status.ChosenUpTo);
-        var mayIdle = node.Configuration.Level >= Levels.GroupsIdle;
+        var mayIdle = node.Configuration.Level >= Replay.GroupsIdle;
         var isQuiet = mayIdle && !hasWork && _seen == before && IsSettled(status);
         _quietTicks = isQuiet ? Math.Min(_quietTicks + 1, LeaderTicks) : 0;
         LeaderToWake = mayIdle && !IsIdle && status.Leader is { } leader && IsMissed(leader) ? leader : null;

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Replication.Ports;
 
 /// <summary>
@@ -68,7 +70,7 @@ public interface ICompositeRun
 
     /// <summary>
     /// Whether a refusal rolls back the other steps. Then the steps of the first phase run before the verdict: the groups vote, and all steps are kept if all votes are yes
-    /// (U1, U2). Only from level <see cref="Levels.TakesStepsBack"/> on.
+    /// (U1, U2). Only from level <see cref="Replay.TakesStepsBack"/> on.
     /// </summary>
     bool IsUndoable => false;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text.Unicode;
+using Csmr.Machines;
 using Csmr.Machines.Maps;
 
 namespace Csmr.Services.KeyValue;
@@ -82,7 +83,7 @@ internal static class KvCodec
 
         var reader = new WireReader(item.Body);
         KvExpiry? expiry = null;
-        if (machineVersion >= Levels.ValuesExpire && item.Body.Span is [ExpiryMark, ..])
+        if (machineVersion >= Replay.ValuesExpire && item.Body.Span is [ExpiryMark, ..])
         {
             reader.Byte();
             expiry = ReadExpiry(ref reader);
@@ -101,8 +102,8 @@ internal static class KvCodec
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
     public static KvState Read(ref WireReader reader, int machineVersion)
     {
-        var isRestored = machineVersion >= Levels.RestoredKeysAreNew && reader.Peek() is RestoredFormat;
-        var expires = machineVersion >= Levels.ValuesExpire && reader.Peek() is ExpiringFormat;
+        var isRestored = machineVersion >= Replay.RestoredKeysAreNew && reader.Peek() is RestoredFormat;
+        var expires = machineVersion >= Replay.ValuesExpire && reader.Peek() is ExpiringFormat;
         SnapshotFormat.Require(ref reader, expires ? ExpiringFormat : isRestored ? RestoredFormat : Format);
         var restored = expires ? SnapshotFormat.NotNegative(ref reader) : isRestored ? SnapshotFormat.Positive(ref reader) : 0;
         var revision = SnapshotFormat.NotNegative(ref reader);

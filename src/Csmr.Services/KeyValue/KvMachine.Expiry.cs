@@ -3,7 +3,7 @@ using Csmr.Machines;
 namespace Csmr.Services.KeyValue;
 
 /// <content>
-/// Values that expire. From its end on, a key is missing for every operation (<see cref="Levels.KeysEndOnTime"/>). It stays in the state until the leader's update <c>expire</c> or a
+/// Values that expire. From its end on, a key is missing for every operation (<see cref="Replay.KeysEndOnTime"/>). It stays in the state until the leader's update <c>expire</c> or a
 /// write removes it, because reads and negative answers change nothing.
 /// </content>
 internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
@@ -16,7 +16,7 @@ internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
 
     public bool MayMeetEnded(Invocation read, long nowMs) => HasEndedKeys(nowMs);
 
-    private bool HasEndedKeys(long nowMs) => _version >= Levels.KeysEndOnTime && _state.Expiries.FirstAtMs <= nowMs;
+    private bool HasEndedKeys(long nowMs) => _version >= Replay.KeysEndOnTime && _state.Expiries.FirstAtMs <= nowMs;
 
     private bool HasEnded(string key, long nowMs) => HasEndedKeys(nowMs) && IsOver(key, nowMs);
 

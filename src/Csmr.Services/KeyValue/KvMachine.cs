@@ -113,7 +113,7 @@ internal sealed partial class KvMachine(long valueBytesMax)
         var revision = ((KvMachine)former)._state.Revision;
 
         // If no version was ever assigned, no client can confuse an old version with a new one.
-        if (_version >= Levels.RestoredKeysAreNew && revision > 0)
+        if (_version >= Replay.RestoredKeysAreNew && revision > 0)
         {
             _state.Replace(revision);
         }

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.KeyValue;
@@ -36,7 +37,7 @@ internal static partial class KvOperations
         Name = "expiry",
         Summary = "Shows when a key expires.",
         Access = OperationAccess.Read,
-        Since = Levels.ValuesExpire,
+        Since = Replay.ValuesExpire,
         Parameters = [Key],
         Fields =
         [
@@ -59,7 +60,7 @@ internal static partial class KvOperations
         Name = ExpireName,
         Summary = "Deletes a key if its time is over.",
         Access = OperationAccess.Update,
-        Since = Levels.ValuesExpire,
+        Since = Replay.ValuesExpire,
         IsInternal = true,
         Parameters = [Key],
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Whether it was deleted.")],
@@ -79,7 +80,7 @@ internal static partial class KvOperations
     private static ParameterDefinition Ttl(string rule) => new("ttlSeconds", ValueType.Long, $"The number of seconds after which the key is deleted; 0 for never. {rule}")
     {
         IsOptional = true,
-        Since = Levels.ValuesExpire,
+        Since = Replay.ValuesExpire,
         Minimum = 0,
         Maximum = LeaseTime.SecondsMax,
     };
@@ -88,7 +89,7 @@ internal static partial class KvOperations
         new("keepTtl", ValueType.Bool, "Whether a key that expires keeps its end; false by default. ttlSeconds counts for other keys.")
         {
             IsOptional = true,
-            Since = Levels.CarefulWrites,
+            Since = Replay.CarefulWrites,
         };
 
     private static KvExpiry? ChooseExpiry(KvMachine store, Invocation put, in ApplyContext at) =>

@@ -39,7 +39,7 @@ internal static partial class KvOperations
                 Maximum = LimitMax,
                 Example = "10",
             },
-            Prefix with { Since = Levels.RangesOfKeys },
+            Prefix with { Since = Replay.RangesOfKeys },
         ],
         Fields =
         [
@@ -64,7 +64,7 @@ internal static partial class KvOperations
     {
         Name = "keys",
         Summary = "Lists keys without their values, sorted (ordinal order).",
-        Since = Levels.SeveralKeys,
+        Since = Replay.SeveralKeys,
         Fields = [new FieldDefinition("keys", ValueType.ListOf(ValueType.String), "The keys."), Range.Definition.Fields[1]],
         Example = """{"keys":["apple"],"next":"apricot"}""",
     })
@@ -104,7 +104,7 @@ internal static partial class KvOperations
         Name = "count",
         Summary = "Counts the keys in a range. One call counts at most 100,000 keys.",
         Access = OperationAccess.Read,
-        Since = Levels.RangesOfKeys,
+        Since = Replay.RangesOfKeys,
         Parameters = [From, To, Prefix],
         Fields =
         [
@@ -148,7 +148,7 @@ internal static partial class KvOperations
         Name = "delete-all",
         Summary = "Deletes all keys with a prefix, as one atomic step. One call deletes at most 10,000 keys.",
         Access = OperationAccess.Update,
-        Since = Levels.RangesOfKeys,
+        Since = Replay.RangesOfKeys,
         Parameters = [ParameterDefinition.Key("prefix", "The prefix of the keys.") with { Example = "\"session/\"" }],
         Fields =
         [

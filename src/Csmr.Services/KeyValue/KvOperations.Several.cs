@@ -18,7 +18,7 @@ internal static partial class KvOperations
         Name = "get-many",
         Summary = "Reads several keys at one moment.",
         Access = OperationAccess.Read,
-        Since = Levels.SeveralKeys,
+        Since = Replay.SeveralKeys,
         Spread = new(SpreadKind.Lookup),
         Parameters = [KeyList],
         Fields = [Range.Definition.Fields[0] with { Summary = "The keys that exist, in the given order, with their values and versions." }],
@@ -63,7 +63,7 @@ internal static partial class KvOperations
         Name = "put-many",
         Summary = "Sets the values of several keys, all or none.",
         Access = OperationAccess.Update,
-        Since = Levels.SeveralKeys,
+        Since = Replay.SeveralKeys,
         Spread = new(SpreadKind.Items, Put.Definition),
         Parameters =
         [
@@ -109,7 +109,7 @@ internal static partial class KvOperations
         Name = "delete-many",
         Summary = "Deletes several keys at one moment.",
         Access = OperationAccess.Update,
-        Since = Levels.SeveralKeys,
+        Since = Replay.SeveralKeys,
         Spread = new(SpreadKind.Deletion, CheckDeletion.Definition),
         Parameters = [KeyList],
         Fields = [new FieldDefinition("count", ValueType.Long, "The number of keys that existed.")],

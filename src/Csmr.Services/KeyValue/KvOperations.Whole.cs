@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.KeyValue;
 
 /// <content>The operations on ranges that do their whole job or refuse, unless the caller gives a limit.</content>
@@ -39,7 +41,7 @@ internal static partial class KvOperations
         Name = "check-deletion",
         Summary = "Refuses if delete-all would refuse. Without a prefix, it only shows that the group takes part.",
         Access = OperationAccess.Read,
-        Since = Levels.SpreadsOperations,
+        Since = Replay.SpreadsOperations,
         IsInternal = true,
         Parameters = [Prefix, PartLimit("deleted", DeleteMax)],
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Always true.")],

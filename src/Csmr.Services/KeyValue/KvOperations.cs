@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using Csmr.Machines;
 
 namespace Csmr.Services.KeyValue;
 
@@ -80,11 +81,11 @@ internal static partial class KvOperations
             new ParameterDefinition("expectedVersion", ValueType.Long, "The version that the key must have; any by default.")
             {
                 IsOptional = true,
-                Since = Levels.CarefulWrites,
+                Since = Replay.CarefulWrites,
                 Minimum = 1,
             }.AsGuard(),
         ],
-        Refusals = [new(OtherVersion, "The key does not exist with expectedVersion. Read it again.") { Since = Levels.CarefulWrites }],
+        Refusals = [new(OtherVersion, "The key does not exist with expectedVersion. Read it again.") { Since = Replay.CarefulWrites }],
         Fields =
         [
             new FieldDefinition("ok", ValueType.Bool, "Whether the key existed."),

@@ -42,7 +42,7 @@ internal sealed class LeaseState<TContent>
     /// <summary>About the memory of all leases.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether the state stores the length of leases (<see cref="Levels.LeasesKeepLength"/>).</summary>
+    /// <summary>Whether the state stores the length of leases (<see cref="Replay.LeasesKeepLength"/>).</summary>
     public bool KeepsSeconds { get; private set; }
 
     /// <summary>The last assigned token of all keys. It never decreases, so that no token is assigned twice.</summary>
@@ -71,7 +71,7 @@ internal sealed class LeaseState<TContent>
         new(_measure, LastToken, KeepsSeconds) { NowMs = NowMs, Bytes = Bytes, _held = _held.Copy(), _byExpiry = _byExpiry.Copy() };
 
     /// <summary>Changes the machine's version.</summary>
-    public void Raise(int version) => KeepsSeconds = version >= Levels.LeasesKeepLength;
+    public void Raise(int version) => KeepsSeconds = version >= Replay.LeasesKeepLength;
 
     /// <summary>Starts a new lease.</summary>
     /// <param name="held">The key's content.</param>

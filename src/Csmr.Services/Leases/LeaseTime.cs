@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Leases;
 
 /// <summary>Computes the ends of leases.</summary>
@@ -11,7 +13,7 @@ internal static class LeaseTime
 
     /// <summary>Creates the optional parameter <c>leaseSeconds</c>.</summary>
     /// <param name="summary">Its description.</param>
-    /// <param name="isAgain">Whether the caller may already have a lease, whose length is then the default (<see cref="Levels.LeasesKeepLength"/>).</param>
+    /// <param name="isAgain">Whether the caller may already have a lease, whose length is then the default (<see cref="Replay.LeasesKeepLength"/>).</param>
     public static ParameterDefinition Parameter(string summary, bool isAgain = false)
     {
         var parameter = new ParameterDefinition("leaseSeconds", ValueType.Long, $"{summary}; by default, the setting leaseSecondsDefault.")
@@ -24,7 +26,7 @@ internal static class LeaseTime
         return !isAgain ? parameter : parameter with
         {
             Summary = $"{summary}; by default, the length that the holder requested before, or else the setting leaseSecondsDefault.",
-            Earlier = new EarlierParameter(Levels.LeasesKeepLength, parameter),
+            Earlier = new EarlierParameter(Replay.LeasesKeepLength, parameter),
         };
     }
 }

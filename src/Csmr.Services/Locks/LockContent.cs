@@ -31,7 +31,7 @@ internal readonly record struct LockContent(string? Owner, ImmutableArray<Leased
     public static LeaseCodec<LockContent> FirstCodec { get; } =
         new(Write, static (ref reader) => new LockContent(ToOwner(reader.Value()), []), Measure);
 
-    /// <summary>The codec since <see cref="Levels.LocksHaveClaims"/>. In the place of the owner, a lock with claims has their number and then each of them.</summary>
+    /// <summary>The codec since <see cref="Replay.LocksHaveClaims"/>. In the place of the owner, a lock with claims has their number and then each of them.</summary>
     public static LeaseCodec<LockContent> Codec { get; } = new(Write, Read, Measure);
 
     /// <summary>Estimates the memory of a lock's holders.</summary>

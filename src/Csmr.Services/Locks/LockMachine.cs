@@ -43,9 +43,9 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
     public void Raise(int version)
     {
         State.Raise(version);
-        _keepsOldEnds = version >= Levels.OldLeasesKeepEnd;
+        _keepsOldEnds = version >= Replay.OldLeasesKeepEnd;
         IgnoresNoArguments = version >= Levels.IgnoresNoArguments;
-        _codec = version >= Levels.LocksHaveClaims ? LockContent.Codec : LockContent.FirstCodec;
+        _codec = version >= Replay.LocksHaveClaims ? LockContent.Codec : LockContent.FirstCodec;
     }
 
     public IEnumerable<StateItem> CaptureItems() => _codec.Items(State.Copy());

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Locks;
@@ -21,7 +22,7 @@ internal static partial class LockOperations
         Summary = "Claims a lock. Owners get it in the order of their claims. "
             + "If the owner has a claim already, it keeps its position and a new lease starts.",
         Access = OperationAccess.Update,
-        Since = Levels.LocksHaveClaims,
+        Since = Replay.LocksHaveClaims,
         HoldsUntil = "expiresAtMs",
         Parameters =
         [
@@ -104,7 +105,7 @@ internal static partial class LockOperations
         Summary = "Lists the holders of a lock, and the claims that wait for it. "
             + "The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
-        Since = Levels.LocksHaveClaims,
+        Since = Replay.LocksHaveClaims,
         ChangesNothing = true,
         Parameters = [Key],
         Fields =

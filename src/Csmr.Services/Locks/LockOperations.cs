@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Locks;
@@ -164,7 +165,7 @@ internal static partial class LockOperations
         Name = "list",
         Summary = "Lists the held locks, sorted by name (ordinal order). The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
-        Since = Levels.RangesOfKeys,
+        Since = Replay.RangesOfKeys,
         ChangesNothing = true,
         Parameters =
         [

@@ -17,7 +17,7 @@ internal sealed record Job(long Number, byte[] Body, string? Id)
     /// <summary>The end of the lease if the job is taken, otherwise the end of its delay; 0 if it is ready.</summary>
     public long UntilMs { get; init; }
 
-    /// <summary>The length of the lease in seconds; 0 if the job is not taken, or if an older machine version started the lease (<see cref="Levels.QueuesCountDropped"/>).</summary>
+    /// <summary>The length of the lease in seconds; 0 if the job is not taken, or if an older machine version started the lease (<see cref="Replay.QueuesCountDropped"/>).</summary>
     public long LeaseSeconds { get; init; }
 
     /// <summary>Ready jobs with a higher priority are given out first.</summary>
@@ -29,7 +29,7 @@ internal sealed record Job(long Number, byte[] Body, string? Id)
     /// <summary>Why the job is dead; null if it is not, or if an older machine version did not store it.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>When the job was due for its first attempt; 0 if it was added before <see cref="Levels.ManagesQueues"/>.</summary>
+    /// <summary>When the job was due for its first attempt; 0 if it was added before <see cref="Replay.ManagesQueues"/>.</summary>
     public long SinceMs { get; init; }
 
     /// <summary>Whether the job is completed. Then the body is its result, which is kept until <see cref="UntilMs"/>; empty if it has none.</summary>

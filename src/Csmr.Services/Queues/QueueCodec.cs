@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 
 namespace Csmr.Services.Queues;
 
@@ -62,7 +63,7 @@ internal static class QueueCodec
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
     public static QueueState Read(ref WireReader reader, Func<JobQueue> newQueue, int version)
     {
-        var keepsMore = version >= Levels.QueuesCountDropped;
+        var keepsMore = version >= Replay.QueuesCountDropped;
         var hasMore = keepsMore && reader.Peek() is FormatOfMore or FormatOfLimits;
         var format = hasMore ? reader.Peek()!.Value : Format;
         var ofJobs = hasMore ? version : MachineDefinition.FirstVersion;
@@ -187,10 +188,10 @@ internal static class QueueCodec
     /// <summary>Reads the bytes from <see cref="WriteContent"/>.</summary>
     public static Job ReadContent(ref WireReader reader, long number, int version)
     {
-        var hasMore = version >= Levels.QueuesCountDropped;
+        var hasMore = version >= Replay.QueuesCountDropped;
         var (body, next) = (reader.Bytes().ToArray(), reader.Value());
         string? trace = null;
-        if (version >= Levels.KeepsTraces && next == TraceMark)
+        if (version >= Replay.KeepsTraces && next == TraceMark)
         {
             trace = reader.String();
             next = reader.Value();
@@ -252,7 +253,7 @@ internal static class QueueCodec
             Attempts = SnapshotFormat.NotNegative(ref reader),
             Token = SnapshotFormat.NotNegative(ref reader),
             UntilMs = SnapshotFormat.NotNegative(ref reader),
-            LeaseSeconds = ofJobs >= Levels.QueuesCountDropped ? SnapshotFormat.NotNegative(ref reader) : 0,
+            LeaseSeconds = ofJobs >= Replay.QueuesCountDropped ? SnapshotFormat.NotNegative(ref reader) : 0,
         };
         SnapshotFormat.Require(job.Token <= lastNumber && (job.Token == 0 || job.UntilMs > 0), "a job is held without an end");
         SnapshotFormat.Require(job.LeaseSeconds == 0 || job.Token > 0, "a job that nobody has is leased");

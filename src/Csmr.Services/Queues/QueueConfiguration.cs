@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using static Csmr.Services.Queues.QueueOperations;
 
 namespace Csmr.Services.Queues;
@@ -17,7 +18,7 @@ internal static class QueueConfiguration
         Name = "queue-settings",
         Summary = "Shows the settings that hold for a queue.",
         Access = OperationAccess.Read,
-        Since = Levels.ConfiguresQueues,
+        Since = Replay.ConfiguresQueues,
         Parameters = [Queue],
         Fields = [Field("settings", "The settings that hold for the queue."), Field("defaults", "The settings in the manifest.")],
         KeyParameters = ["queue"],

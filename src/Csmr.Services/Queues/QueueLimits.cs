@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Csmr.Machines;
 
 namespace Csmr.Services.Queues;
 
@@ -17,7 +18,7 @@ internal sealed record QueueLimits(long? TakenMax, long? TakesPerSecond)
 
     public static QueueLimits None { get; } = new(null, null);
 
-    /// <summary>See <see cref="Levels.ConfiguresQueues"/>.</summary>
+    /// <summary>See <see cref="Replay.ConfiguresQueues"/>.</summary>
     public QueueSettings Settings { get; init; } = QueueSettings.None;
 
     /// <summary>The takes of the last second, the oldest first.</summary>
@@ -67,7 +68,7 @@ internal sealed record QueueLimits(long? TakenMax, long? TakesPerSecond)
     public static QueueLimits Read(ref WireReader reader, int version)
     {
         var first = reader.VarInt();
-        var hasSettings = first == SettingsMark && version >= Levels.ConfiguresQueues;
+        var hasSettings = first == SettingsMark && version >= Replay.ConfiguresQueues;
         var settings = hasSettings ? QueueSettings.Read(ref reader) : QueueSettings.None;
         var takenMax = hasSettings ? reader.VarInt() : first;
         var perSecond = reader.VarInt();

@@ -36,7 +36,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IEnumerable<Invocation> FindDue(long nowMs) => State.FindExpiredResults(nowMs).Select(QueueOperations.ToDropResults);
 
-    public bool MayMeetEnded(Invocation read, long nowMs) => Version >= Levels.QueuesEndOnTime;
+    public bool MayMeetEnded(Invocation read, long nowMs) => Version >= Replay.QueuesEndOnTime;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => QueueOperations.Table.Apply(this, invocation, context);
 
@@ -118,7 +118,7 @@ internal sealed class QueueMachine(MachineSettings settings)
     }
 
     /// <summary>Returns the value for <see cref="Job.SinceMs"/> of a job that is due at a time.</summary>
-    public long Since(long dueMs) => Version >= Levels.ManagesQueues ? dueMs : 0;
+    public long Since(long dueMs) => Version >= Replay.ManagesQueues ? dueMs : 0;
 
     public JobQueue FindQueue(string name) => _tried ?? State.Find(name) ?? NewQueue();
 
@@ -139,7 +139,7 @@ internal sealed class QueueMachine(MachineSettings settings)
         }
 
         queue.Remove(job);
-        var isNewer = Version >= Levels.JobsEndWithoutValue;
+        var isNewer = Version >= Replay.JobsEndWithoutValue;
         if (!result.IsNull || (isNewer && !resultSeconds.IsNull))
         {
             var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), isNewer ? 0 : 1, LeaseTime.SecondsMax);

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using static Csmr.Services.Queues.QueueOperations;
 
 namespace Csmr.Services.Queues;
@@ -144,7 +145,7 @@ internal static class QueueManagement
         Name = name,
         Summary = summary,
         Access = OperationAccess.Update,
-        Since = Levels.ManagesQueues,
+        Since = Replay.ManagesQueues,
         Parameters = [Queue, .. further],
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Always true.")],
         KeyParameters = ["queue"],
@@ -152,7 +153,7 @@ internal static class QueueManagement
     };
 
     private static FieldDefinition Field(string name, ValueType type, string summary) =>
-        new(name, type, summary, IsNullable: true) { Since = Levels.ManagesQueues };
+        new(name, type, summary, IsNullable: true) { Since = Replay.ManagesQueues };
 
     private static ParameterDefinition Limit(string name, long minimum, string summary) =>
         new ParameterDefinition(name, ValueType.Long, $"{summary} No limit by default.")

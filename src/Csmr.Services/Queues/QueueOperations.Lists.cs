@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Services.Queues;
 
 /// <content>The operations that count and list jobs and queues.</content>
@@ -26,7 +28,7 @@ internal static partial class QueueOperations
             new FieldDefinition("delayed", ValueType.Long, "The number of delayed jobs."),
             new FieldDefinition("dead", ValueType.Long, "The number of stored dead jobs."),
             new FieldDefinition("dropped", ValueType.Long, "The number of dead jobs that were deleted before the upgrade to level 11, "
-                + "since the queue was last empty.") { Since = Levels.QueuesCountDropped },
+                + "since the queue was last empty.") { Since = Replay.QueuesCountDropped },
             .. QueueManagement.StatsFields,
         ],
         KeyParameters = ["queue"],
@@ -68,7 +70,7 @@ internal static partial class QueueOperations
                 "jobs", ValueType.ListOf(ValueType.Record(JobNumber, Body, Attempts)), "The dead jobs, in the order of their deaths."),
             new FieldDefinition("reasons", ValueType.ListOf(ValueType.String), "Why each of them is dead; empty if that was not stored.")
             {
-                Since = Levels.QueuesOrderJobs,
+                Since = Replay.QueuesOrderJobs,
             },
         ],
         KeyParameters = ["queue"],
@@ -123,7 +125,7 @@ internal static partial class QueueOperations
         Name = "queues",
         Summary = "Lists the queues that contain jobs or results, sorted by name (ordinal order).",
         Access = OperationAccess.Read,
-        Since = Levels.ListsQueues,
+        Since = Replay.ListsQueues,
         Parameters =
         [
             new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all queues by default.")
@@ -168,7 +170,7 @@ internal static partial class QueueOperations
     private static Outcome ListQueues(QueueMachine machine, Invocation call, ApplyContext at)
     {
         var (items, itemsMax) = (new JsonBuilder().BeginList(), call.Limit(QueuesMax) ?? QueuesDefault);
-        var (count, next, isOnTime) = (0, (string?)null, machine.Version >= Levels.QueuesEndOnTime);
+        var (count, next, isOnTime) = (0, (string?)null, machine.Version >= Replay.QueuesEndOnTime);
         var queues = machine.State.QueuesWith(call.TextOrNull("prefix") ?? "", call.TextOrNull("after") ?? "");
         foreach (var (name, queue) in queues.Where(pair => !isOnTime || !pair.Value.IsEmptyAt(at.TimeMs)))
         {

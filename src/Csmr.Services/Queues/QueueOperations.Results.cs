@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Queues;
@@ -17,7 +18,7 @@ internal static partial class QueueOperations
         Name = "result-of",
         Summary = "Shows the result or the state of a job. The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         ChangesNothing = true,
         IsFinal = static answer => !HasState(answer, "ready", "taken", "delayed", "dead"),
         Parameters = [Queue, Job],
@@ -34,7 +35,7 @@ internal static partial class QueueOperations
         Apply = OnQueue(static (machine, queue, call, nowMs) =>
         {
             var number = call.Number("job");
-            return queue.FindResult(number) is { } done && (machine.Version < Levels.QueuesEndOnTime || done.UntilMs > nowMs)
+            return queue.FindResult(number) is { } done && (machine.Version < Replay.QueuesEndOnTime || done.UntilMs > nowMs)
                 ? Outcome.Done(done.Body.Length == 0 ? Value.Null : Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
                 : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
                 : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
@@ -46,7 +47,7 @@ internal static partial class QueueOperations
         Name = DropResultsName,
         Summary = "Deletes the results whose time is over.",
         Access = OperationAccess.Update,
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         IsInternal = true,
         Parameters = [Queue],
         Fields = [Ok("whether there were any")],
@@ -59,19 +60,19 @@ internal static partial class QueueOperations
 
     public static Invocation ToDropResults(string queue) => new(Machine.Find(DropResultsName)!, [Value.Of(queue)]);
 
-    private static ParameterDefinition Result => new("value", ValueType.Json, "The job's result, for result-of; none by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 65_536 };
+    private static ParameterDefinition Result => new("value", ValueType.Json, "The job's result, for result-of; none by default.") { IsOptional = true, Since = Replay.QueuesOrderJobs, BytesMax = 65_536 };
 
     private static ParameterDefinition ResultSeconds => ResultSecondsFromOne with
     {
         Summary = "The number of seconds for which the job is kept as done; 0 for no end. By default, a day if there is a result.",
         Minimum = 0,
-        Earlier = new EarlierParameter(Levels.JobsEndWithoutValue, ResultSecondsFromOne),
+        Earlier = new EarlierParameter(Replay.JobsEndWithoutValue, ResultSecondsFromOne),
     };
 
     private static ParameterDefinition ResultSecondsFromOne => new("ttlSeconds", ValueType.Long, "The number of seconds for which a result is kept; a day by default.")
     {
         IsOptional = true,
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         Minimum = 1,
         Maximum = LeaseTime.SecondsMax,
     };

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Csmr.Machines;
 
 namespace Csmr.Services.Queues;
 
@@ -12,7 +13,7 @@ internal static partial class QueueOperations
     {
         Name = "take-many",
         Summary = "Takes the first ready jobs, each with a lease. An answer has at most about 1 MiB.",
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         Parameters = [Queue, Limit with { IsOptional = false, Summary = "The maximum number of jobs.", Example = "10" }, Lease],
         Fields =
         [
@@ -53,7 +54,7 @@ internal static partial class QueueOperations
         IsCondition = true,
         Summary = "Removes several finished jobs from the queue.",
         Access = OperationAccess.Update,
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         Parameters =
         [
             Queue,
@@ -94,7 +95,7 @@ internal static partial class QueueOperations
         Name = "redrive-all",
         Summary = "Makes all dead jobs of a queue ready again and resets their attempts.",
         Access = OperationAccess.Update,
-        Since = Levels.QueuesOrderJobs,
+        Since = Replay.QueuesOrderJobs,
         Parameters = [Queue],
         Fields =
         [

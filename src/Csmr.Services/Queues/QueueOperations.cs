@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Queues;
@@ -43,11 +44,11 @@ internal static partial class QueueOperations
                 Example = "\"order-4711\"",
             }.AsGuard(),
             Delay,
-            new ParameterDefinition("priority", ValueType.Long, "Ready jobs with a higher priority are taken first; 0 by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs },
+            new ParameterDefinition("priority", ValueType.Long, "Ready jobs with a higher priority are taken first; 0 by default.") { IsOptional = true, Since = Replay.QueuesOrderJobs },
             new ParameterDefinition("orderKey", ValueType.String, "Jobs with the same order key are taken one at a time, in the order in which they were added.")
             {
                 IsOptional = true,
-                Since = Levels.QueuesOrderJobs,
+                Since = Replay.QueuesOrderJobs,
                 BytesMin = 1,
                 BytesMax = 256,
             }.AsGuard(),
@@ -56,7 +57,7 @@ internal static partial class QueueOperations
         [
             new FieldDefinition("job", ValueType.Long, "The job's number, which is higher than those of all earlier jobs.") { IsStamp = true },
             new FieldDefinition("isNew", ValueType.Bool, "Whether the job was added; false if there is one with the same id. The other fields then describe that job."),
-            new FieldDefinition("state", ValueType.String, "The job's state: ready, taken, delayed or dead.") { Since = Levels.QueuesCountDropped },
+            new FieldDefinition("state", ValueType.String, "The job's state: ready, taken, delayed or dead.") { Since = Replay.QueuesCountDropped },
         ],
         KeyParameters = ["queue"],
         Refusals =
@@ -112,7 +113,7 @@ internal static partial class QueueOperations
             SinceMs = machine.Since(Math.Max(untilMs, nowMs)),
             Priority = call.NumberOrNull("priority") ?? 0,
             OrderKey = call.TextOrNull("orderKey"),
-            Trace = machine.Version >= Levels.KeepsTraces ? at.Trace : null,
+            Trace = machine.Version >= Replay.KeepsTraces ? at.Trace : null,
         };
         queue.Add(job);
         return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));
@@ -200,10 +201,10 @@ internal static partial class QueueOperations
             new ParameterDefinition("countAttempt", ValueType.Bool, "Whether the attempt counts; true by default. Use false for a job that was not attempted, for example because the worker stops.")
             {
                 IsOptional = true,
-                Since = Levels.QueuesCountDropped,
+                Since = Replay.QueuesCountDropped,
                 Example = "false",
             },
-            new ParameterDefinition("reason", ValueType.String, "Why the attempt failed. The queue stores it if the job is now dead.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 4096 },
+            new ParameterDefinition("reason", ValueType.String, "Why the attempt failed. The queue stores it if the job is now dead.") { IsOptional = true, Since = Replay.QueuesOrderJobs, BytesMax = 4096 },
         ],
         Fields = [Ok("whether the job was taken with this token"), new FieldDefinition("isDead", ValueType.Bool, "Whether the job is now dead.")],
         KeyParameters = ["queue"],
@@ -273,7 +274,7 @@ internal static partial class QueueOperations
         Name = "job-trace",
         Summary = "Shows the trace of the call that has added a job, so that its handler can continue it.",
         Access = OperationAccess.Read,
-        Since = Levels.KeepsTraces,
+        Since = Replay.KeepsTraces,
         Parameters = [Queue, Job],
         Fields = [new FieldDefinition("traceparent", ValueType.String, "As the HTTP header; null if the job has none.", IsNullable: true)],
         KeyParameters = ["queue"],
@@ -292,7 +293,7 @@ internal static partial class QueueOperations
 
     private static ParameterDefinition Lease => LeaseTime.Parameter(LeaseSummary);
 
-    private static ParameterDefinition Delay => DelayFromOne with { Minimum = 0, Earlier = new EarlierParameter(Levels.QueuesCountDropped, DelayFromOne) };
+    private static ParameterDefinition Delay => DelayFromOne with { Minimum = 0, Earlier = new EarlierParameter(Replay.QueuesCountDropped, DelayFromOne) };
 
     private static ParameterDefinition DelayFromOne => new("delaySeconds", ValueType.Long, "The number of seconds until the job is ready; none by default.")
     {

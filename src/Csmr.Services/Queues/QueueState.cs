@@ -16,7 +16,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     // Queues with this owner belong only to this state and are changed in place.
     private object _owner = new();
 
-    /// <summary>Whether the state stores the length of leases and the number of deleted dead jobs (<see cref="Levels.QueuesCountDropped"/>).</summary>
+    /// <summary>Whether the state stores the length of leases and the number of deleted dead jobs (<see cref="Replay.QueuesCountDropped"/>).</summary>
     public bool KeepsMore { get; private set; } = keepsMore;
 
     public long LastNumber { get; private set; } = lastNumber;
@@ -48,7 +48,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     /// <summary>Changes the machine's version.</summary>
     public void Raise(int version)
     {
-        if (KeepsMore || version < Levels.QueuesCountDropped)
+        if (KeepsMore || version < Replay.QueuesCountDropped)
         {
             return;
         }

@@ -55,7 +55,7 @@ internal sealed class RecordLogMachine(long entryBytesMax)
 
     public void Restore(ref WireReader reader) => _state = RecordLogCodec.Read(ref reader, _mayHaveGaps);
 
-    public void Raise(int version) => _mayHaveGaps = version >= Levels.LogsGoOn;
+    public void Raise(int version) => _mayHaveGaps = version >= Replay.LogsGoOn;
 
     public IEnumerable<StateItem> CaptureItems() => RecordLogCodec.Items(_state.Copy());
 

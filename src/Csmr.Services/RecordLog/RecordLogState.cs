@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Csmr.Machines;
 using Csmr.Machines.Maps;
 
 namespace Csmr.Services.RecordLog;
@@ -22,7 +23,7 @@ internal sealed class RecordLogState
     /// <summary>After a restore, the next entry follows this index; otherwise 0. Until then, the log ends where its checkpoint did.</summary>
     public long Skipped { get; set; }
 
-    /// <summary>The ranges of indexes between start and end without entries. These indexes were assigned before a restore and are not assigned again (<see cref="Levels.LogsGoOn"/>).</summary>
+    /// <summary>The ranges of indexes between start and end without entries. These indexes were assigned before a restore and are not assigned again (<see cref="Replay.LogsGoOn"/>).</summary>
     public IReadOnlyList<LogGap> Gaps => _gaps;
 
     public StoredMap Entries { get; private init; } = new();

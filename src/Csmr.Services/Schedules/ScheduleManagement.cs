@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using static Csmr.Services.Schedules.ScheduleOperations;
 
 namespace Csmr.Services.Schedules;
@@ -24,7 +25,7 @@ internal static class ScheduleManagement
         Name = "schedule-queues",
         Summary = "Lists the queues that have schedules, sorted by name (ordinal order).",
         Access = OperationAccess.Read,
-        Since = Levels.ManagesSchedules,
+        Since = Replay.ManagesSchedules,
         Parameters =
         [
             new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all queues by default.")
@@ -73,7 +74,7 @@ internal static class ScheduleManagement
     }
 
     private static Operation<ScheduleMachine> Change(string name, string summary, Func<Schedule, long, Schedule> change) =>
-        new(Update(name, summary, "Whether the schedule exists.") with { Since = Levels.ManagesSchedules, IsCondition = true })
+        new(Update(name, summary, "Whether the schedule exists.") with { Since = Replay.ManagesSchedules, IsCondition = true })
         {
             Apply = OnSchedule((_, before, _, nowMs) =>
                 (before is null ? null : change(before, nowMs), Outcome.Done(Value.Of(before is not null)))),

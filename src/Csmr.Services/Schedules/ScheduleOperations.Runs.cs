@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Schedules;
@@ -20,7 +21,7 @@ internal static partial class ScheduleOperations
         Name = "take-run",
         Summary = "Takes a run that is due, with a lease. No other caller gets it before the lease ends.",
         Access = OperationAccess.Update,
-        Since = Levels.Schedules,
+        Since = Replay.Schedules,
         Takes = TakenPart.Some,
         HoldsUntil = "expiresAtMs",
         Parameters = [Queue, Seconds("leaseSeconds", "The length of the lease in seconds; 30 by default.")],
@@ -60,7 +61,7 @@ internal static partial class ScheduleOperations
         ready = ready.IsExtraNext ? ready.WithExtraRun() : ready;
         var taken = Lease(ready, GetSeconds(call["leaseSeconds"], LeaseSecondsDefault), at.TimeMs) with
         {
-            AfterMs = machine.Version >= Levels.RunsGoForward ? Math.Max(afterMs, ready.AfterMs) : afterMs,
+            AfterMs = machine.Version >= Replay.RunsGoForward ? Math.Max(afterMs, ready.AfterMs) : afterMs,
             Attempts = ready.Attempts + 1,
             Token = machine.State.NextToken(),
         };
@@ -137,7 +138,7 @@ internal static partial class ScheduleOperations
         }
 
         var (dueMs, without) = (call.Number("dueAtMs"), before.WithoutRun());
-        var isPast = machine.Version >= Levels.RunsGoForward && dueMs <= before.AfterMs;
+        var isPast = machine.Version >= Replay.RunsGoForward && dueMs <= before.AfterMs;
         var problem = call.TextOrNull("problem") ?? (isPast ? "The leader has computed a time that is not after the last run." : null);
         return problem is null
             ? (without with { DueMs = dueMs }, Answer(true))

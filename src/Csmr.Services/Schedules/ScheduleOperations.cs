@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Schedules;
@@ -69,7 +70,7 @@ internal static partial class ScheduleOperations
         var given = new Schedule(call.Text("cron"), call.TextOrNull("timeZone") ?? "UTC", call["body"], (MissedRuns)missed, grace);
 
         // Programs send their schedules at each start. That must not drop a run that is due. A run that has begun is finished in any case.
-        var hasSameTimes = before is not null && (machine.Version >= Levels.SchedulesCompareMeanings
+        var hasSameTimes = before is not null && (machine.Version >= Replay.SchedulesCompareMeanings
             ? CronLine.AreSame(before.Cron, given.Cron) && ZoneNames.AreSame(before.Zone, given.Zone)
             : before.Cron == given.Cron && before.Zone == given.Zone);
         var after = hasSameTimes || before?.Attempts > 0
@@ -92,7 +93,7 @@ internal static partial class ScheduleOperations
         Name = "schedules",
         Summary = "Lists the schedules of a queue, sorted by name (ordinal order).",
         Access = OperationAccess.Read,
-        Since = Levels.Schedules,
+        Since = Replay.Schedules,
         Parameters =
         [
             Queue,
@@ -162,7 +163,7 @@ internal static partial class ScheduleOperations
         Name = name,
         Summary = summary,
         Access = OperationAccess.Update,
-        Since = Levels.Schedules,
+        Since = Replay.Schedules,
         Parameters = [Queue, new ParameterDefinition("name", ValueType.String, "The schedule's name in its queue.") { BytesMin = 1, BytesMax = 256, Example = "\"invoices\"" }, .. further],
         Fields = [Ok(ok)],
         KeyParameters = ["queue"],

@@ -38,7 +38,7 @@ internal sealed class ScheduleState
     /// <summary>Changes the machine's version.</summary>
     public void Raise(int version)
     {
-        (_skipsLateAttempts, _toPlan) = (version >= Levels.SkipsLateAttempts, new());
+        (_skipsLateAttempts, _toPlan) = (version >= Replay.SkipsLateAttempts, new());
         foreach (var (queue, name, schedule) in From(""))
         {
             _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using Csmr.Machines;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Builds;
@@ -31,7 +32,7 @@ public sealed record Build
     /// <summary>One file that compares no texts runs alike at each level, so it has one id.</summary>
     public string Id => Files.Count == 1 && TextOrder is null ? EarlierId : Hash($"own libraries\0{TextOrder}\0", Files);
 
-    /// <summary>Its id below <see cref="Levels.OwnLibraries"/>. With that id, it runs with the server's libraries.</summary>
+    /// <summary>Its id below <see cref="Replay.OwnLibraries"/>. With that id, it runs with the server's libraries.</summary>
     public string EarlierId => Hash("", EarlierFiles);
 
     public string Folder { get; }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
+using Csmr.Machines;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Net10;
@@ -13,7 +14,7 @@ namespace Csmr.UserCode.Builds;
 /// <param name="Otherwise">The folder of the running build. It has the files that are no part of a build, such as native ones.</param>
 internal sealed record BuildSource(string Folder, string Otherwise)
 {
-    /// <summary>Whether the server's libraries come before its own, as they did below <see cref="Levels.OwnLibraries"/>.</summary>
+    /// <summary>Whether the server's libraries come before its own, as they did below <see cref="Replay.OwnLibraries"/>.</summary>
     public bool PrefersServer { get; init; }
 
     /// <summary>Whether its files are read into memory, so that each system can delete them.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Csmr.Machines;
 
 namespace Csmr.UserCode.Builds;
 
@@ -44,7 +45,7 @@ internal static class Libraries
             || (IsIn("Orleans", name) && FileVersionInfo.GetVersionInfo(path).ProductName == "Microsoft Orleans");
     }
 
-    /// <summary>Whether it has a name like that of a shared assembly. Below <see cref="Levels.OwnLibraries"/>, that decides.</summary>
+    /// <summary>Whether it has a name like that of a shared assembly. Below <see cref="Replay.OwnLibraries"/>, that decides.</summary>
     public static bool HasSharedName(string name) => name is "mscorlib" or "netstandard"
         || name.StartsWith("Microsoft.", StringComparison.Ordinal) || IsIn("System", name) || IsIn("Orleans", name)
         || Array.Exists(Platform, family => IsIn(family, name));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Machines;
 using Csmr.UserCode.Entities;
 using Mono.Cecil;
 
@@ -10,7 +11,7 @@ public sealed record NeededLevel(int Level, string? Member);
 
 /// <summary>
 /// G12: finds the level that a build needs. <c>MemberLevels.txt</c> has each public type and member that came after
-/// <see cref="Levels.NamesBuilds"/>. A test writes it from the assemblies of the releases.
+/// <see cref="Replay.NamesBuilds"/>. A test writes it from the assemblies of the releases.
 /// </summary>
 internal static class MemberLevels
 {
@@ -18,7 +19,7 @@ internal static class MemberLevels
 
     public static NeededLevel Find(IEnumerable<string> files)
     {
-        var needed = new NeededLevel(Levels.NamesBuilds, Member: null);
+        var needed = new NeededLevel(Replay.NamesBuilds, Member: null);
         foreach (var (name, level) in files.Where(static file => Build.ReadReferences(file).Any(IsOfCsmr)).SelectMany(ListUsed))
         {
             if (level > needed.Level)

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.UserCode.Counting;
 
 /// <summary>
@@ -12,7 +14,7 @@ internal sealed class EntryBudget
     private Slot _slot;
     private long _steps;
 
-    public bool IsUsed(in ApplyContext entry) => entry.Level >= Levels.BoundsDeliveries && entry.Slot == _slot && _steps >= StepsMax;
+    public bool IsUsed(in ApplyContext entry) => entry.Level >= Replay.BoundsDeliveries && entry.Slot == _slot && _steps >= StepsMax;
 
     public void Spend(in ApplyContext entry, long steps)
     {

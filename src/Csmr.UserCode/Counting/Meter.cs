@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Csmr.Machines;
 
 namespace Csmr.UserCode.Counting;
 
@@ -40,7 +41,7 @@ public sealed class Meter : IDisposable
     /// <summary>Whether the call has met a limit. Then its handlers do not run.</summary>
     public bool IsOver => Met != Limit.None;
 
-    /// <summary>Whether all replicas must get one result, by the rules of <see cref="Levels.CountsSteps"/>.</summary>
+    /// <summary>Whether all replicas must get one result, by the rules of <see cref="Replay.CountsSteps"/>.</summary>
     public bool IsReplicated => _limits is { IsReplicated: true };
 
     /// <summary>Whether the method that has just begun checks its arguments. Those of the outermost one were checked before.</summary>
@@ -51,7 +52,7 @@ public sealed class Meter : IDisposable
 
     internal static Meter Current => _current ??= new Meter(limits: null, int.MaxValue);
 
-    /// <summary>False for an entry below <see cref="Levels.CountsSteps"/>. The added code must change no result then.</summary>
+    /// <summary>False for an entry below <see cref="Replay.CountsSteps"/>. The added code must change no result then.</summary>
     internal bool HasLimits => _limits is not null;
 
     /// <summary>The objects that the code must not change; null for none.</summary>

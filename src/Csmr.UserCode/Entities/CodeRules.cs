@@ -1,5 +1,6 @@
 using System.Reflection;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode.Entities;
@@ -13,11 +14,11 @@ internal static class CodeRules
     /// <summary>Returns the level of the rules that a class was compiled for. Groups replay the assemblies of all releases.</summary>
     public static int GetLevel(Type type) =>
         !EntityType.IsEntity(type) ? OperationClasses.ListEntities(type).Max(GetLevel)
-        : type.IsDefined(typeof(EarlierRulesAttribute)) ? Levels.NamesBuilds
+        : type.IsDefined(typeof(EarlierRulesAttribute)) ? Replay.NamesBuilds
         : GetLevel(type.Assembly.GetReferencedAssemblies().Where(static one => one.Name == Library).Min(static one => one.Version));
 
     /// <summary>Returns the level of the rules for code that refers to a version of <see cref="Library"/>.</summary>
-    public static int GetLevel(Version? library) => library >= new Version(1, 4) ? Levels.DemandsCreates : Levels.NamesBuilds;
+    public static int GetLevel(Version? library) => library >= new Version(1, 4) ? Levels.DemandsCreates : Replay.NamesBuilds;
 
     /// <summary>Operations run the methods of their entities, so they may do all that one of these may.</summary>
     public static EntityAttribute Of(Type type)

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.UserCode.States;
 
@@ -23,7 +24,7 @@ internal sealed class ComputedCall(
     bool isOtherState) : IPreparedCall
 {
     private static readonly Outcome CannotSendYet = Outcome.Fault(
-        "entity.needs-upgrade", $"Messages need level {Levels.SendsMessages}. Nothing was changed. Run 'csmr upgrade finish'.");
+        "entity.needs-upgrade", $"Messages need level {Replay.SendsMessages}. Nothing was changed. Run 'csmr upgrade finish'.");
 
     public EntityCall Call => call;
 
@@ -82,7 +83,7 @@ internal sealed class ComputedCall(
             return null;
         }
 
-        if (call.Entry.Level < Levels.SendsMessages)
+        if (call.Entry.Level < Replay.SendsMessages)
         {
             return CannotSendYet;
         }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.UserCode.Messages;
 using Csmr.UserCode.States;
@@ -83,7 +84,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public override void CallLater(string method, TimeSpan delay, params object?[] arguments)
     {
         RequireUpdate();
-        if (delay == Timeout.InfiniteTimeSpan && entry.Level >= Levels.ExactValues)
+        if (delay == Timeout.InfiniteTimeSpan && entry.Level >= Replay.ExactValues)
         {
             throw new ArgumentException($"{method} cannot be called after an infinite delay. Leave the call out.", nameof(delay));
         }
@@ -151,7 +152,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     private Payload Declare(object? value) => Payload.Of(value, entry.Level);
 
     private object?[] Gather(string method, object?[]? arguments) =>
-        GivenArguments.Gather(entry.Level >= Levels.ExactValues ? type.FindMethod(method, entry.Level) : null, arguments);
+        GivenArguments.Gather(entry.Level >= Replay.ExactValues ? type.FindMethod(method, entry.Level) : null, arguments);
 
     private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[] arguments)
     {

@@ -215,7 +215,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     // A new cluster has a still lower level in its first moments. It may be restored then.
     public void Take(StateItem item, int level)
     {
-        if (level == Levels.NamesBuilds)
+        if (level == Replay.NamesBuilds)
         {
             _store.Take(item, knowsNotes: false);
         }
@@ -248,7 +248,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
 
         var (key, saved) = (invocation[0].AsString(), new WireWriter());
-        if (context.Level >= Levels.SendsMessages)
+        if (context.Level >= Replay.SendsMessages)
         {
             OutboxCodec.WriteMark(key, _store.States.Revision, saved);
         }
@@ -333,7 +333,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         {
             _store.LaterCalls.Set(key, others);
         }
-        else if (!outcome.IsDone && context.Level >= Levels.ForbidsGrowth)
+        else if (!outcome.IsDone && context.Level >= Replay.ForbidsGrowth)
         {
             _store.LaterCalls.Set(key, [due.Postpone(context.TimeMs, RoomDoublingsMax), .. others]);
         }
@@ -375,7 +375,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             Stored = stored,
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
-            IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLossesAt(context.Level),
+            IsStrict = context.Level >= Replay.ExactValues && _store.RefusesLossesAt(context.Level),
             ReceivedSentAtMs = sentAtMs,
         };
     }

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
@@ -104,7 +105,7 @@ internal sealed class EntityMethod
     public static IEnumerable<Type> ListTypes(MethodInfo method) =>
         ListParameters(method).Select(static parameter => parameter.ParameterType).Append(method.ReturnType);
 
-    /// <summary>Returns the same method with the format of calls below <see cref="Levels.ExactValues"/>.</summary>
+    /// <summary>Returns the same method with the format of calls below <see cref="Replay.ExactValues"/>.</summary>
     public EntityMethod ForEarlierLevels(CallJson json) =>
         _earlier ?? LazyInitializer.EnsureInitialized(ref _earlier, () => new EntityMethod(Method, json) { Definition = Definition });
 

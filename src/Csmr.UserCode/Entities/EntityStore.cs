@@ -30,7 +30,7 @@ internal sealed class EntityStore
     private StoredMap _notes = new();
 
     public EntityStore()
-        : this(new KvMachine(EntityOutcomes.BytesMax), new LaterCalls()) => States.Raise(Levels.NamesBuilds);
+        : this(new KvMachine(EntityOutcomes.BytesMax), new LaterCalls()) => States.Raise(Replay.NamesBuilds);
 
     private EntityStore(KvMachine states, LaterCalls laterCalls) => (States, LaterCalls) = (states, laterCalls);
 
@@ -41,7 +41,7 @@ internal sealed class EntityStore
     /// <summary>The messages. They outlive their sender, so the methods for an entity's item leave them alone.</summary>
     public Outbox Outbox { get; private set; } = new();
 
-    /// <summary>Whether its first call came at <see cref="Levels.ExactValues"/> or later. Then no call may lose a value.</summary>
+    /// <summary>Whether its first call came at <see cref="Replay.ExactValues"/> or later. Then no call may lose a value.</summary>
     public bool IsStrict { get; set; }
 
     /// <summary>Whether it is strict, or becomes so with its first call.</summary>

@@ -99,14 +99,14 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     /// <summary>Takes a sentence, once, for each value that a group from below level 9 stores although it does not come back.</summary>
     public Action<string>? Warn { get; set; }
 
-    /// <summary>The format of states below <see cref="Levels.ExactValues"/>.</summary>
+    /// <summary>The format of states below <see cref="Replay.ExactValues"/>.</summary>
     internal StateJson State { get; }
 
     internal ExactState Exact { get; }
 
     internal CallJson Calls { get; }
 
-    /// <summary>The format of calls below <see cref="Levels.ExactValues"/>.</summary>
+    /// <summary>The format of calls below <see cref="Replay.ExactValues"/>.</summary>
     internal CallJson EarlierCalls => field ??= new CallJson(exact: null);
 
     internal EntitySettings Settings { get; }
@@ -126,16 +126,6 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
 
     /// <summary>Its public methods, and the operations that its groups run.</summary>
     internal IEnumerable<EntityMethod> Offered => _byOperation.Values.Concat(_statics.Values.Select(static method => method.Call));
-
-    /// <summary>Names a part of the class that releases below level 10 refuse; null if it has none.</summary>
-    public string? NeedOfLevel10 =>
-        HasTypedIds ? "a typed id as a key or in an index"
-        : Queries.OfLists.Length > 0 ? "a list in an index"
-        : Queries.Computed.Length > 0 ? "a computed member in an index"
-        : null;
-
-    private bool HasTypedIds => SerializedTypes.OfState(Class).Any(TypedIds.IsDictionaryWithIds)
-        || Queries.Indexes.Any(static index => Array.Exists(index.Index.Members, static member => member.Id is not null));
 
     internal MeterLimits Limits { get; }
 
@@ -184,7 +174,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
         {
             store.Take(item);
             var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>
-                FindMethod(call.Method, Levels.ExactValues) is not { } method
+                FindMethod(call.Method, Replay.ExactValues) is not { } method
                 || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
             var flaw = FindFlaw(item.Key!, store.Find(item.Key!)!.Value) ?? (
                 lost is null ? null : $"its later call of {lost.Method} fits no method");
@@ -214,7 +204,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     {
         if (_warned.TryAdd(loss, true))
         {
-            Warn?.Invoke($"{loss} The call was executed, because its group has entities from before level {Levels.ExactValues}.");
+            Warn?.Invoke($"{loss} The call was executed, because its group has entities from before level {Replay.ExactValues}.");
         }
     }
 
@@ -238,7 +228,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     }
 
     private EntityMethod? At(int level, EntityMethod? method) =>
-        level >= Levels.ExactValues ? method : method?.ForEarlierLevels(EarlierCalls);
+        level >= Replay.ExactValues ? method : method?.ForEarlierLevels(EarlierCalls);
 
     /// <summary>
     /// A member that a migration takes from the other build counts as removed, also if the class has a new one of that name.

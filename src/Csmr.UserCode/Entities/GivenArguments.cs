@@ -1,4 +1,5 @@
 using Csmr.Comparing;
+using Csmr.Machines;
 
 namespace Csmr.UserCode.Entities;
 
@@ -39,7 +40,7 @@ internal static class GivenArguments
     /// <summary>Marks each null that would otherwise take the default of its parameter.</summary>
     public static (string Name, Value Value)[] KeepNulls(EntityMethod method, (string Name, Value Value)[] written, int level)
     {
-        return level < Levels.KeepsValuesWhole ? written : Array.ConvertAll(written, Keep);
+        return level < Replay.KeepsValuesWhole ? written : Array.ConvertAll(written, Keep);
 
         (string, Value) Keep((string Name, Value Value) one) =>
             one.Value.IsNull && Array.Exists(method.Parameters, parameter => parameter.Name == one.Name && parameter.TakesNull)

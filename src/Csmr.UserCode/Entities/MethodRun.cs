@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Csmr.Comparing;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Migrations;
@@ -20,7 +21,7 @@ internal sealed class MethodRun(
     EntityType type, EntityStore store, EntityMethod method, string key, Func<EntityBytes?, EntityCall> begin, CallArguments given, int level)
     : UserCall(type.Limits, level)
 {
-    private readonly bool _isExact = level >= Levels.ExactValues;
+    private readonly bool _isExact = level >= Replay.ExactValues;
     private EntityBytes? _stored;
     private EntityCall _call = null!;
     private object?[] _arguments = [];

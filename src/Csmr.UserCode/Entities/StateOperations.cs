@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.UserCode.Entities;
 
 /// <summary>The operations that only the cluster sends to an entity.</summary>
@@ -24,7 +26,7 @@ internal static class StateOperations
         Summary = "Lists the later calls of an entity, the earliest first.",
         Access = OperationAccess.Read,
         IsInternal = true,
-        Level = Levels.ShowsLaterCalls,
+        Level = Replay.ShowsLaterCalls,
         Parameters = [Key],
         Fields = [new FieldDefinition("calls", ValueType.Json, "The method, arguments, time and failed attempts of each call.")],
         KeyParameters = [EntityMethod.Key],
@@ -35,7 +37,7 @@ internal static class StateOperations
     {
         Name = "entity--migrate",
         Summary = "Stores the migrated state of an entity.",
-        Level = Levels.MigratesEntities,
+        Level = Replay.MigratesEntities,
         Parameters = [Key],
     });
 
@@ -44,7 +46,7 @@ internal static class StateOperations
     {
         Name = "entity--import",
         Summary = "Stores a state that a gateway has made of a row.",
-        Level = Levels.ImportsEntities,
+        Level = Replay.ImportsEntities,
         Parameters =
         [
             Key,

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 
@@ -42,7 +43,7 @@ internal abstract class UserCall(MeterLimits limits, int level)
     /// <param name="steps">Grows by the count of the user's steps, even if the code throws.</param>
     protected Outcome? Run(StrongBox<long>? steps)
     {
-        if (level < Levels.CountsSteps)
+        if (level < Replay.CountsSteps)
         {
             return Attempt();
         }
@@ -91,14 +92,14 @@ internal abstract class UserCall(MeterLimits limits, int level)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Outcome? Attempt()
     {
-        using var keys = TypedIds.AllowAsKeys(level >= Levels.KeepsValuesWhole);
-        Shared = level < Levels.CountsSteps ? null : Guarded?.ForOneCall();
+        using var keys = TypedIds.AllowAsKeys(level >= Replay.KeepsValuesWhole);
+        Shared = level < Replay.CountsSteps ? null : Guarded?.ForOneCall();
         if (Begin() is { } early)
         {
             return early;
         }
 
-        using var culture = new InvariantCulture(withMessages: level >= Levels.ExactValues);
+        using var culture = new InvariantCulture(withMessages: level >= Replay.ExactValues);
         using var statics = new StaticsLock(LockOfStatics);
         if (Load(out var sharedStatics) is { } failure)
         {

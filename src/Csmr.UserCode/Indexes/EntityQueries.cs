@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Services.KeyValue;
 using Csmr.States;
 using Csmr.UserCode.Entities;
@@ -78,7 +79,7 @@ internal sealed class EntityQueries
             Summary = $"Reads the stored states of several keys of {_entity} at one moment.",
             Since = MachineDefinition.FirstVersion,
             IsInternal = true,
-            Level = Levels.ReadsManyEntities,
+            Level = Replay.ReadsManyEntities,
             Example = null,
         }),
         .. Indexes.SelectMany(static index => new[] { index.Find, index.Count, index.Read }),

@@ -29,7 +29,7 @@ internal sealed class IndexOperations
             Name = $"count-{entity}-by-{index.Name}",
             Summary = $"Counts each {entity} that has the given {members}.{remarks}",
             Access = OperationAccess.Read,
-            Level = Levels.IndexesEntities,
+            Level = Replay.IndexesEntities,
             Spread = new(SpreadKind.IndexCount),
             Parameters = [.. DefineFilter().OrderBy(static parameter => parameter.IsOptional)],
             Fields = [new FieldDefinition("count", ValueType.Long, "The number of entities.")],
@@ -50,7 +50,7 @@ internal sealed class IndexOperations
             Name = ManyReads.NameByIndex(entity, index.Name),
             Summary = $"Reads the stored state of each {entity} that '{Find.Name}' finds.",
             IsInternal = true,
-            Level = Levels.ReadsManyEntities,
+            Level = Replay.ReadsManyEntities,
             Spread = new(SpreadKind.IndexPage, Find),
             Fields = DefinePage(new FieldDefinition("value", ValueType.Json, "Its stored state.")),
         });

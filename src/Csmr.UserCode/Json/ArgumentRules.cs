@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
+using Csmr.Machines;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Net10;
 
@@ -10,7 +11,7 @@ namespace Csmr.UserCode.Json;
 
 /// <summary>Checks arguments by their validation attributes.</summary>
 /// <param name="isWhole">
-/// From <see cref="Levels.ExactValues"/> on: rules get a <see cref="ValidationContext"/>, and those of structs, of classes and of
+/// From <see cref="Replay.ExactValues"/> on: rules get a <see cref="ValidationContext"/>, and those of structs, of classes and of
 /// <see cref="IValidatableObject"/> count too.
 /// </param>
 internal sealed class ArgumentRules(bool isWhole)

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Composition.Json;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
@@ -19,7 +20,7 @@ internal sealed class CallJson
     private readonly JsonSerializerOptions _reading;
 
     /// <summary>Makes the format of a level.</summary>
-    /// <param name="exact">The entity's format from <see cref="Levels.ExactValues"/> on; null below that level.</param>
+    /// <param name="exact">The entity's format from <see cref="Replay.ExactValues"/> on; null below that level.</param>
     public CallJson(ExactState? exact)
     {
         Exact = exact;

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.States;
 using Members = System.Collections.Generic.Dictionary<string, System.Text.Json.JsonElement>;
 
@@ -12,7 +13,7 @@ namespace Csmr.UserCode.Json;
 
 /// <summary>
 /// Stores an entity as JSON: all its instance fields, and those of the objects in them. Members that a class does not have stay in the
-/// JSON, so that an earlier build finds them again. From <see cref="Levels.ExactValues"/> on, <see cref="States.ExactState"/> builds on it.
+/// JSON, so that an earlier build finds them again. From <see cref="Replay.ExactValues"/> on, <see cref="States.ExactState"/> builds on it.
 /// </summary>
 internal sealed class StateJson
 {

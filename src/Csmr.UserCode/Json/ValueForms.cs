@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Machines;
 
 namespace Csmr.UserCode.Json;
 
@@ -16,7 +17,7 @@ internal static class ValueForms
         [typeof(byte[])] = "a text in base64",
     };
 
-    /// <summary>Returns the end of a sentence about a wrong value. It has examples from <see cref="Levels.ExactValues"/> on.</summary>
+    /// <summary>Returns the end of a sentence about a wrong value. It has examples from <see cref="Replay.ExactValues"/> on.</summary>
     public static string Explain(Type type, bool hasExamples) =>
         type.IsEnum ? $"must be one of {string.Join(", ", Enum.GetNames(type).Select(JsonNamingPolicy.CamelCase.ConvertName))}."
         : type == typeof(TimeSpan) ? "is no TimeSpan. Write 90 seconds as \"00:01:30\", and two days as \"2.00:00:00\"."

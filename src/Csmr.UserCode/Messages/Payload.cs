@@ -1,4 +1,5 @@
 using Csmr.Comparing;
+using Csmr.Machines;
 
 namespace Csmr.UserCode.Messages;
 
@@ -10,6 +11,6 @@ internal readonly record struct Payload(object? Value, Type Declared)
     public static Payload Of(object? value, int level)
     {
         var type = value?.GetType() ?? typeof(object);
-        return new Payload(value, level >= Levels.KeepsValuesWhole ? ValueFormat.FindNamingBase(type) : type);
+        return new Payload(value, level >= Replay.KeepsValuesWhole ? ValueFormat.FindNamingBase(type) : type);
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Csmr.Composition.Methods;
+using Csmr.Machines;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Messages;
 
@@ -66,7 +67,7 @@ internal sealed class OperationMethod
             Name = $"{owner}--{Call.Definition.Name}--{Convert.ToHexStringLower(layout, 0, 4)}",
             Title = Title,
             IsInternal = true,
-            Level = Levels.JoinsEntities,
+            Level = Replay.JoinsEntities,
             PassesStates = true,
             ChangesNothingIf = static _ => false,
             Parameters = [EntitySteps.Key, .. Values, .. others.Select(EntitySteps.DefineState)],

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.Machines;
 using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
@@ -16,7 +17,7 @@ namespace Csmr.UserCode.States;
 internal readonly record struct EntityBytes(ReadOnlyMemory<byte> Json, ReadOnlyMemory<byte> Notes);
 
 /// <summary>
-/// Stores an entity so that it comes back as it was, from <see cref="Levels.ExactValues"/> on. The JSON is that of <see cref="StateJson"/>.
+/// Stores an entity so that it comes back as it was, from <see cref="Replay.ExactValues"/> on. The JSON is that of <see cref="StateJson"/>.
 /// Notes beside it keep shared and static objects, and the classes and comparers of collections. If a state has anything that is not
 /// known to come back, it is read back and compared. Thread-safe.
 /// </summary>

@@ -1,3 +1,5 @@
+using Csmr.Machines;
+
 namespace Csmr.Workflows.Events;
 
 /// <summary>The values of <see cref="WorkflowEvent.Type"/>. Histories store them.</summary>
@@ -47,6 +49,6 @@ internal static class EventTypes
 
     public static bool IsFailure(string type) => type is TaskFailed or ChildFailed;
 
-    /// <summary>Whether a message with it needs <see cref="Levels.EndsWorkflows"/>.</summary>
+    /// <summary>Whether a message with it needs <see cref="Replay.EndsWorkflows"/>.</summary>
     public static bool IsOfLevel10(string type) => type is Rewound or BranchEnded or BranchRewound or BranchAsked;
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Rules;
 using static Csmr.Workflows.Operations.WorkflowOperation;
@@ -69,7 +70,7 @@ internal static class ClientOperations
         new(
             Update(Rewind, "Lets a failed instance go on, and retries the steps that have failed.", Reason with { BytesMax = 4096 }) with
             {
-                Since = Levels.EndsWorkflows,
+                Since = Replay.EndsWorkflows,
                 Refusals = [Refusals.Missing, Refusals.NoRewind, Refusals.TooLarge],
             },
             static (instance, call) => instance.Rewind(call.FindText("reason"))),

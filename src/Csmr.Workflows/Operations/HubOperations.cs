@@ -30,10 +30,10 @@ internal static class HubOperations
     private static readonly FieldDefinition Work = new("work", Objects, "The work that the call has taken.");
     private static readonly FieldDefinition Items = new("items", Objects, "The items.");
     private static readonly FieldDefinition IsSending =
-        new("isSending", ValueType.Bool, "Whether messages for its children still wait.") { Since = Levels.EndsWorkflows };
+        new("isSending", ValueType.Bool, "Whether messages for its children still wait.") { Since = Replay.EndsWorkflows };
 
     private static readonly FieldDefinition IsAlive =
-        new("isAlive", ValueType.Bool, "Whether a purge would be refused.") { Since = Levels.EndsWorkflows };
+        new("isAlive", ValueType.Bool, "Whether a purge would be refused.") { Since = Replay.EndsWorkflows };
 
     public static OperationDefinition Wake { get; } = Update("wake", "Fires timers, and ends leases.") with { IsInternal = true };
 
@@ -107,7 +107,7 @@ internal static class HubOperations
         new(
             Read(RaisedOfTurn, "Lists the new raised events of a turn.", [Key, Token], Items with { IsNullable = true }) with
             {
-                Since = Levels.EndsWorkflows,
+                Since = Replay.EndsWorkflows,
             },
             static (instance, call) => Outcome.Done(instance.ListRaisedOfTurn(call["token"].AsLong()))),
         new(

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Rules;
 using Csmr.Workflows.State;
 using static Csmr.Workflows.Operations.WorkflowOperation;
@@ -12,7 +13,7 @@ internal static class OperatorOperations
     public const string Configure = "configure";
 
     public static IEnumerable<WorkflowOperation> All =>
-        Operations.Select(static one => one with { Definition = one.Definition with { IsInternal = true, Since = Levels.EndsWorkflows } });
+        Operations.Select(static one => one with { Definition = one.Definition with { IsInternal = true, Since = Replay.EndsWorkflows } });
 
     private static WorkflowOperation[] Operations =>
     [

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Rules;
 
@@ -23,14 +24,14 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
         new(name, type, summary) { IsOptional = true };
 
     public static ParameterDefinition OfLevel10(string name, ValueType type, string summary) =>
-        Optional(name, type, summary) with { Since = Levels.EndsWorkflows };
+        Optional(name, type, summary) with { Since = Replay.EndsWorkflows };
 
     public static OperationDefinition Update(string name, string summary, params ParameterDefinition[] parameters) => new()
     {
         Name = name,
         Summary = summary,
         Access = OperationAccess.Update,
-        Since = Levels.RunsWorkflows,
+        Since = Replay.RunsWorkflows,
         Parameters = [Key, .. parameters],
         KeyParameters = [Key.Name],
         Fields = [new FieldDefinition("changed", ValueType.Bool, "Whether the call has changed the instance.")],
@@ -43,7 +44,7 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
         Name = name,
         Summary = summary,
         Access = OperationAccess.Read,
-        Since = Levels.RunsWorkflows,
+        Since = Replay.RunsWorkflows,
         Parameters = parameters,
         KeyParameters = parameters.Contains(Key) ? [Key.Name] : [],
         Fields = fields,

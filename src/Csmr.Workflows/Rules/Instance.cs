@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.State;
@@ -10,10 +11,10 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     public WorkflowState State => state;
 
     /// <summary>The level of its group.</summary>
-    public int Level { get; init; } = Levels.RunsWorkflows;
+    public int Level { get; init; } = Replay.RunsWorkflows;
 
-    /// <summary>Whether the rules of <see cref="Levels.EndsWorkflows"/> count.</summary>
-    public bool HasLevel10 => Level >= Levels.EndsWorkflows;
+    /// <summary>Whether the rules of <see cref="Replay.EndsWorkflows"/> count.</summary>
+    public bool HasLevel10 => Level >= Replay.EndsWorkflows;
 
     public WorkflowSettings Settings => settings;
 

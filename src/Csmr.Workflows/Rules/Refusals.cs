@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.Rules;
@@ -19,10 +20,10 @@ internal static class Refusals
     public static RefusalDefinition NotOpen { get; } = new("workflow.not-open", "The instance does not wait for this operation.");
 
     public static RefusalDefinition Repeated { get; } =
-        new("workflow.repeated-action", "The history has an action with this number.") { Since = Levels.EndsWorkflows };
+        new("workflow.repeated-action", "The history has an action with this number.") { Since = Replay.EndsWorkflows };
 
     public static RefusalDefinition NoRewind { get; } =
-        new("workflow.no-rewind", "The instance has not failed, or a rewind might run an operation twice.") { Since = Levels.EndsWorkflows };
+        new("workflow.no-rewind", "The instance has not failed, or a rewind might run an operation twice.") { Since = Replay.EndsWorkflows };
 
     public static Outcome Because(this RefusalDefinition refusal, string message) => Outcome.Refused(refusal.Code, message);
 

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.State;
 
 namespace Csmr.Workflows.Rules;
@@ -23,7 +24,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     {
         Minimum = 1,
         Maximum = TurnEventBytesMax,
-        Since = Levels.EndsWorkflows,
+        Since = Replay.EndsWorkflows,
     };
 
     private static readonly SettingDefinition Activity = new(
@@ -31,7 +32,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     {
         Minimum = 0,
         Maximum = YearSeconds,
-        Since = Levels.EndsWorkflows,
+        Since = Replay.EndsWorkflows,
     };
 
     private static readonly SettingDefinition Lease = new(
@@ -39,7 +40,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     {
         Minimum = 3,
         Maximum = 3600,
-        Since = Levels.RunsWorkflows,
+        Since = Replay.RunsWorkflows,
     };
 
     public static SettingDefinition Keep { get; } = new(
@@ -47,7 +48,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     {
         Minimum = 1,
         Maximum = 100 * YearSeconds,
-        Since = Levels.RunsWorkflows,
+        Since = Replay.RunsWorkflows,
     };
 
     public static SettingDefinition History { get; } = new(
@@ -55,7 +56,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     {
         Minimum = 4 << 10,
         Maximum = 256 << 20,
-        Since = Levels.RunsWorkflows,
+        Since = Replay.RunsWorkflows,
     };
 
     public static IReadOnlyList<SettingDefinition> Definitions { get; } = [Lease, Keep, History, TurnEvents, Activity];

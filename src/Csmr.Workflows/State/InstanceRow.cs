@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.State;
@@ -21,7 +22,7 @@ internal sealed record InstanceRow(WorkflowStatus Status, string Name, string Ve
     /// <summary>The workflow's span in its trace, as the worker of the last turn has described it.</summary>
     public string? Span { get; init; }
 
-    /// <summary>Null if no rule of <see cref="Levels.EndsWorkflows"/> has needed them yet. Only the history has its children then.</summary>
+    /// <summary>Null if no rule of <see cref="Replay.EndsWorkflows"/> has needed them yet. Only the history has its children then.</summary>
     public InstanceCounts? Counts { get; init; }
 
     public static InstanceRow Read(ref WireReader reader, int level) =>

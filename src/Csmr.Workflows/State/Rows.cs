@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.State;
@@ -34,7 +35,7 @@ internal readonly record struct RowKey(string Key, Table Table, long Number) : I
 /// <summary>An immutable part of an instance. A change writes few rows, so it costs the same in a long history.</summary>
 internal abstract record Row
 {
-    // From Levels.EndsWorkflows on, this bit of a row's first byte says that further members follow its end.
+    // From Replay.EndsWorkflows on, this bit of a row's first byte says that further members follow its end.
     private const byte Extended = 0x80;
 
     public static Row Read(Table table, ref WireReader reader, int level) => table switch
@@ -42,7 +43,7 @@ internal abstract record Row
         Table.Instance => InstanceRow.Read(ref reader, level),
         Table.History or Table.Inbox => new EventRow(reader.Bytes().ToArray()),
         Table.Work => WorkRow.Read(ref reader, level),
-        Table.Child or Table.EndedChild when level >= Levels.EndsWorkflows => ChildRow.Read(ref reader),
+        Table.Child or Table.EndedChild when level >= Replay.EndsWorkflows => ChildRow.Read(ref reader),
         _ => throw new WireFormatException($"a workflow has no table {(int)table}"),
     };
 
@@ -74,7 +75,7 @@ internal abstract record Row
         where TEnum : struct, Enum
     {
         var first = reader.Byte();
-        isExtended = level >= Levels.EndsWorkflows && first >= Extended;
+        isExtended = level >= Replay.EndsWorkflows && first >= Extended;
         var value = (TEnum)Enum.ToObject(typeof(TEnum), isExtended ? first - Extended : first);
         return Enum.IsDefined(value) ? value : throw new WireFormatException($"a workflow has an unknown {typeof(TEnum).Name}");
     }

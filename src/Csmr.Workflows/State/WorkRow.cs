@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.State;
@@ -24,13 +25,13 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
 
     public long Takes { get; init; }
 
-    /// <summary>The time of its last take. Below <see cref="Levels.EndsWorkflows"/>, only a turn has it.</summary>
+    /// <summary>The time of its last take. Below <see cref="Replay.EndsWorkflows"/>, only a turn has it.</summary>
     public long TakenAtMs { get; init; }
 
     /// <summary>For a turn: the number of the last event of the inbox that its taker has got.</summary>
     public long LastEvent { get; init; }
 
-    /// <summary>Null before its first take at <see cref="Levels.EndsWorkflows"/>.</summary>
+    /// <summary>Null before its first take at <see cref="Replay.EndsWorkflows"/>.</summary>
     public FailedTakes? Failed { get; init; }
 
     /// <summary>The time at which it became ready for the first time.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 
 namespace Csmr.Workflows.State;
@@ -102,7 +103,7 @@ internal static class WorkflowCodec
     {
         var reader = new WireReader(state.Outbox.RollBack(saved));
         var key = reader.String();
-        if (level >= Levels.EndsWorkflows && reader is { Remaining: > 0 } peek && peek.Byte() == SavedSettings)
+        if (level >= Replay.EndsWorkflows && reader is { Remaining: > 0 } peek && peek.Byte() == SavedSettings)
         {
             state.Chosen = ChosenSettings.Read(ref peek);
             return;
@@ -133,7 +134,7 @@ internal static class WorkflowCodec
     private static (long LastNumber, ChosenSettings Chosen) ReadHead(ref WireReader reader, int level) => reader.Byte() switch
     {
         Format => (reader.Number(), default),
-        FormatWithSettings when level >= Levels.EndsWorkflows => (reader.Number(), ChosenSettings.Read(ref reader)),
+        FormatWithSettings when level >= Replay.EndsWorkflows => (reader.Number(), ChosenSettings.Read(ref reader)),
         _ => throw new WireFormatException("the workflows have an unknown format"),
     };
 

@@ -1,4 +1,5 @@
 using Csmr.Harness;
+using Csmr.Machines;
 using Csmr.TestKit.Documents;
 using Csmr.TestKit.Released;
 using Csmr.UserCode.Builds;
@@ -15,13 +16,13 @@ public sealed class MemberLevelTests
     [Fact]
     public void Table_HasAllThatReleasesWithBuildsLack()
     {
-        var releases = ReleasedFiles.All.Where(static release => release.Level >= Levels.NamesBuilds)
+        var releases = ReleasedFiles.All.Where(static release => release.Level >= Replay.NamesBuilds)
             .Select(static release => (release.Level, Names: ListReleased(release)))
             .ToArray();
         var today = List(Shared.Select(static name => File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{name}.dll"))));
 
         // A member has no row if it came with its type.
-        var rows = today.Where(one => LevelOf(one.Name) > (one.Name == one.Type ? Levels.NamesBuilds : LevelOf(one.Type)))
+        var rows = today.Where(one => LevelOf(one.Name) > (one.Name == one.Type ? Replay.NamesBuilds : LevelOf(one.Type)))
             .Select(one => $"{LevelOf(one.Name)} {one.Name}\n");
         var table = string.Concat(rows.Distinct().Order(StringComparer.Ordinal));
 

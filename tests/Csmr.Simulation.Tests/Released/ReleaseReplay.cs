@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Harness;
+using Csmr.Machines;
 using Csmr.Mutation;
 using Csmr.TestKit.Released;
 using Csmr.TestKit.Simulation;
@@ -45,7 +46,7 @@ internal sealed class ReleaseReplay
         "tests", "Csmr.Simulation.Tests", "Released", release.Level switch
         {
             Levels.First => "replay.yaml",
-            < Levels.ThirdManifestVersion => "replay-v2.yaml",
+            < Replay.ThirdManifestVersion => "replay-v2.yaml",
             _ => "replay-v3.yaml",
         });
 

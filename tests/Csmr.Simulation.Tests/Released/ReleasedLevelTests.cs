@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.Loader;
 using System.Text.Json;
 using Csmr.Harness;
+using Csmr.Machines;
 using Csmr.TestKit.Released;
 
 namespace Csmr.Simulation.Tests.Released;
@@ -9,19 +10,28 @@ namespace Csmr.Simulation.Tests.Released;
 /// <summary>A released level never changes. The manifest never loses a key or a choice.</summary>
 public sealed class ReleasedLevelTests
 {
-    /// <summary>If this fails for a new constant, give it a level above that of the latest release.</summary>
+    /// <summary>If this fails for a new constant, put it into Levels, with a level above that of the latest release.</summary>
     [Fact]
-    public void Levels_UpToTheLatestRelease_HaveItsConstantsAndNoOthers()
+    public void Replay_HasOnlyConstantsOfTheLatestRelease()
     {
         var release = ReleasedFiles.Latest;
         var assembly = AssemblyLoadContext.GetLoadContext(BuildContext.OfRelease(release).GetType().Assembly)!
             .LoadFromAssemblyName(new AssemblyName("Csmr.Abstractions"));
         var then = ConstantsOf(assembly.GetType(typeof(Levels).FullName!, throwOnError: true)!);
-        var now = ConstantsOf(typeof(Levels));
 
-        Assert.True(then.Remove(nameof(Levels.Newest), out var newest) && newest == release.Level, $"the release knows level {newest}");
-        Assert.Equal(then, now.Where(constant => constant.Key != nameof(Levels.Newest) && constant.Value <= release.Level));
-        Assert.Equal(Levels.Newest, now.Values.Max());
+        Assert.Equal(release.Level, then[nameof(Levels.Newest)]);
+        Assert.Equal(Levels.First, then[nameof(Levels.First)]);
+        Assert.Empty(ConstantsOf(typeof(Replay)).Except(then));
+    }
+
+    /// <summary>If this fails after a release, raise the floor, and move the constants that replicas still need to Replay.</summary>
+    [Fact]
+    public void Levels_HasOnlyTheGatesAboveTheLatestRelease()
+    {
+        var gates = ConstantsOf(typeof(Levels)).Where(static constant => constant.Key != nameof(Levels.First));
+
+        Assert.Equal(Levels.Floor, ReleasedFiles.Latest.Level);
+        Assert.All(gates, static gate => Assert.Equal(Levels.Floor + 1, gate.Value));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Csmr.Harness;
+using Csmr.Machines;
 using Csmr.Mutation;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Released;
@@ -36,17 +37,17 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     public static TheoryData<string> CommitsWithMessages =>
-        [.. ReleasedFiles.All.Where(static release => release.Level >= Levels.SendsMessages).Select(static release => release.Commit)];
+        [.. ReleasedFiles.All.Where(static release => release.Level >= Replay.SendsMessages).Select(static release => release.Commit)];
 
     [Theory]
     [Trait("Long", "system")]
     [MemberData(nameof(Commits))]
-    public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5);
+    public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Compare(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5);
 
     [Theory]
     [MemberData(nameof(CommitsWithMessages))]
     public void FewRunsWithMessages_ReplayedByTheRelease_AreTheSame(string commit) =>
-        Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5, ReleaseReplay.WithMessages);
+        Compare(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5, ReleaseReplay.WithMessages);
 
     [Theory]
     [MemberData(nameof(CommitsWithMessages))]
@@ -74,17 +75,17 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     [MemberData(nameof(CommitsWithMessages))]
     public void RunsWithMessages_ReplayedByTheRelease_AreTheSame_AndReachAll(string commit)
     {
-        var replay = Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 100, ReleaseReplay.WithMessages);
+        var replay = Compare(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 100, ReleaseReplay.WithMessages);
         Assert.Empty(replay.Reached.Missing([.. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"), .. OfLevel9]));
 
-        Replay(ReleasedFiles.Of(commit), FurtherSeeds.First + 100, seeds: 50, ReleaseReplay.WithMessages);
+        Compare(ReleasedFiles.Of(commit), FurtherSeeds.First + 100, seeds: 50, ReleaseReplay.WithMessages);
     }
 
     [Theory]
     [Trait("Long", "seeds")]
     [MemberData(nameof(Commits))]
     public void FurtherSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) =>
-        Replay(ReleasedFiles.Of(commit), FurtherSeeds.First + 300, seeds: 100);
+        Compare(ReleasedFiles.Of(commit), FurtherSeeds.First + 300, seeds: 100);
 
     /// <summary>Other seeds may miss a rare refusal by chance, so these always stay the same.</summary>
     [Theory]
@@ -93,7 +94,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     public void SimulatedRuns_ReplayedByTheRelease_AreTheSame_AndReachAll(string commit)
     {
         var release = ReleasedFiles.Of(commit);
-        var replay = Replay(release, firstSeed: 1, seeds: release.Level < Levels.ThirdManifestVersion ? 100 : 300);
+        var replay = Compare(release, firstSeed: 1, seeds: release.Level < Replay.ThirdManifestVersion ? 100 : 300);
 
         // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain and OutboxFull take 2 MiB.)
         Assert.Empty(replay.Reached.Missing(
@@ -104,12 +105,12 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .SelectMany(static operation => operation.Refusals).Select(static refusal => refusal.Code).Except(TooLargeToReach)
                 .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
-                .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Levels.GivesCallsUp)
+                .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Replay.GivesCallsUp)
                 .Where(static kind => kind is not (nameof(CommandReplyKind.OutboxFull) or nameof(CommandReplyKind.Deferred)))
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],
-            .. release.Level >= Levels.NamesBuilds ? OfLevel8 : [],
+            .. release.Level >= Replay.NamesBuilds ? OfLevel8 : [],
         ]));
     }
 
@@ -125,7 +126,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         foreach (var means in mutant.Catches)
         {
             var release = ReleasedFiles.Of(means.Means);
-            var replay = new ReleaseReplay(changed, release, release.Level >= Levels.SendsMessages ? ReleaseReplay.WithMessages : null);
+            var replay = new ReleaseReplay(changed, release, release.Level >= Replay.SendsMessages ? ReleaseReplay.WithMessages : null);
             var found = Enumerable.Range((int)means.FirstSeed, means.SeedsMax)
                 .Select(seed => replay.Run((ulong)seed))
                 .FirstOrDefault(static outcome => outcome.Violation is not null);
@@ -136,7 +137,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         }
     }
 
-    private ReleaseReplay Replay(ReleasedFiles release, ulong firstSeed, int seeds, string? manifest = null)
+    private ReleaseReplay Compare(ReleasedFiles release, ulong firstSeed, int seeds, string? manifest = null)
     {
         var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
         var replay = new ReleaseReplay(new Build(), release, manifest);

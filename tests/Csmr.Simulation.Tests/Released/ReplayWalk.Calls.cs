@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Machines;
@@ -21,7 +22,7 @@ internal sealed partial class ReplayWalk
         var gateways = _gateways[_random.Below(GatewayCount)];
 
         // Releases without csmr/v3 read their manifests in their own way. So only their gateways write their logs.
-        var senders = level < Levels.ThirdManifestVersion ? [gateways[1], gateways[1]] : gateways;
+        var senders = level < Replay.ThirdManifestVersion ? [gateways[1], gateways[1]] : gateways;
         var sent = Array.ConvertAll(senders, gateway => gateway.Send(operation.UniqueName, arguments));
         var (today, there) = (string.Join(", ", sent[0]), string.Join(", ", sent[1]));
         if (today != there)
@@ -165,7 +166,7 @@ internal sealed partial class ReplayWalk
     {
         try
         {
-            return level < Levels.ExecutesTentatively && CommandBatch.Read(proposal).Any(static command => command.AllowsTentative);
+            return level < Replay.ExecutesTentatively && CommandBatch.Read(proposal).Any(static command => command.AllowsTentative);
         }
         catch (WireFormatException)
         {

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -69,9 +70,9 @@ internal sealed partial class ReplayWalk
     private Command MayBeTentative(Command command, IReadOnlyList<SentCall> calls) => command with
     {
         AllowsTentative = command.SuggestedClock > 0
-            && calls.All(call => _groups[call.Group].Configuration.Level >= Levels.ExecutesTentatively)
+            && calls.All(call => _groups[call.Group].Configuration.Level >= Replay.ExecutesTentatively)
             && _random.Chance(700),
-        GiveUp = command.IsComposite && calls.All(call => _groups[call.Group].Configuration.Level >= Levels.GivesCallsUp)
+        GiveUp = command.IsComposite && calls.All(call => _groups[call.Group].Configuration.Level >= Replay.GivesCallsUp)
             ? GiveUpRule.UntilPromised
             : GiveUpRule.Never,
     };
@@ -79,7 +80,7 @@ internal sealed partial class ReplayWalk
     /// <summary>A leader writes into its log that all calls that wait now have waited too long.</summary>
     private void DeclareOverdue()
     {
-        if (level >= Levels.GivesCallsUp && _random.Chance(20) && Any() is { Configuration.Level: >= Levels.GivesCallsUp } group)
+        if (level >= Replay.GivesCallsUp && _random.Chance(20) && Any() is { Configuration.Level: >= Replay.GivesCallsUp } group)
         {
             _flights.Add(new Flight(group.Name, new CallsOverdue(group.TimeMs).Pack(), 0));
         }

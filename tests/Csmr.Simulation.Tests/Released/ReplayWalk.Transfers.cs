@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Groups;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
@@ -79,7 +80,7 @@ internal sealed partial class ReplayWalk
     }
 
     private void Stage(TwinGroup group, string id, int cutAt) =>
-        Transfer(group, TransferOperations.Stage, cutAt < Levels.StagesVersions ? [Value.Of(id)] : [Value.Of(id), Value.Of(cutAt)]);
+        Transfer(group, TransferOperations.Stage, cutAt < Replay.StagesVersions ? [Value.Of(id)] : [Value.Of(id), Value.Of(cutAt)]);
 
     private void Transfer(TwinGroup group, string operation, params Value[] arguments)
     {

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -394,7 +395,7 @@ public sealed class MulticastWalk
         return new Command(call.Id, call.ExpiresAtMs, 0, false, call.Body, call.Request.IsComposite)
         {
             SuggestedClock = clock,
-            AllowsTentative = clock > 0 && call.Request.IsComposite && Array.TrueForAll(call.Groups, group => _groups[group].Machine.Level >= Levels.ExecutesTentatively),
+            AllowsTentative = clock > 0 && call.Request.IsComposite && Array.TrueForAll(call.Groups, group => _groups[group].Machine.Level >= Replay.ExecutesTentatively),
         };
     }
 

@@ -1,6 +1,7 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 using Csmr.Replication.Messages;
 
 namespace Csmr.TestKit.Released;
@@ -10,7 +11,7 @@ public static class EarlierCalls
 {
     /// <summary>Returns a delivery of messages as it is sent at a level.</summary>
     public static OperationPlan OfDelivery(OperationPlan plan, int level) =>
-        level >= Levels.BoundsDeliveries ? plan : plan with { Steps = [.. plan.Steps.Select(WithoutBudget)] };
+        level >= Replay.BoundsDeliveries ? plan : plan with { Steps = [.. plan.Steps.Select(WithoutBudget)] };
 
     /// <summary>Returns a move of keys as it is sent at the first level. It does not tell followers where the keys come from.</summary>
     public static CompositeProgram OfMove(CompositeProgram move)

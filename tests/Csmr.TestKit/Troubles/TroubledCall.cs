@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
@@ -30,7 +31,7 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
     public bool Writes => IsMove || _appends;
 
-    /// <summary>Whether it is sent as before <see cref="Levels.GivesCallsUp"/>.</summary>
+    /// <summary>Whether it is sent as before <see cref="Replay.GivesCallsUp"/>.</summary>
     public bool IsOld { get; init; }
 
     /// <summary>Whether only the lead gets it. The other groups are asked when that has answered.</summary>

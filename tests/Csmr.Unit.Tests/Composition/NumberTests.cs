@@ -8,6 +8,7 @@ using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Entities;
 using Csmr.Harness;
+using Csmr.Machines;
 using Csmr.Services;
 using Csmr.UserCode;
 
@@ -144,7 +145,7 @@ public sealed class NumberTests
     {
         var equality = new EqualsExpression(Constant(left), Constant(right));
 
-        Assert.Equal((false, isEqual), (equality.Holds(new Scope(Levels.NamesBuilds)), equality.Holds(new Scope(Levels.ExactNumbers))));
+        Assert.Equal((false, isEqual), (equality.Holds(new Scope(Replay.NamesBuilds)), equality.Holds(new Scope(Replay.ExactNumbers))));
     }
 
     /// <summary>
@@ -158,7 +159,7 @@ public sealed class NumberTests
 
         Assert.Equal(["large"], Bind("1500").Destinations.Select(static group => group.Name));
         Assert.Equal(["large", "small"], Bind("1500.5").Destinations.Select(static group => group.Name));
-        foreach (var (level, isSkipped) in new[] { (Levels.NamesBuilds, true), (Levels.ExactNumbers, false) })
+        foreach (var (level, isSkipped) in new[] { (Replay.NamesBuilds, true), (Replay.ExactNumbers, false) })
         {
             Assert.True(new ProgramRun(Bind("1500.5").Program) { GetLevel = () => level }.TryNext(0, out var turn));
             Assert.Equal(isSkipped, turn.Decided?.State == StepState.Skipped);
@@ -170,7 +171,7 @@ public sealed class NumberTests
     {
         var operations = Compile(Manifest).Plan!.Operations.ToDictionary(static operation => operation.UniqueName);
 
-        Assert.Equal(["total"], operations.Where(static one => one.Value.Level == Levels.ExactNumbers).Select(static one => one.Key));
+        Assert.Equal(["total"], operations.Where(static one => one.Value.Level == Replay.ExactNumbers).Select(static one => one.Key));
         Assert.Equal("""{"type":"number","format":"decimal","minimum":0.01,"maximum":500}""", operations["total"].Parameters[0].Schema);
         Assert.Equal("""{"type":"number","format":"decimal"}""", operations["total"].Fields[0].Schema);
     }

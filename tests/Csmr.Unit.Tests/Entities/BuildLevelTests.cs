@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.TestKit.Released;
 using Csmr.UserCode;
@@ -25,7 +26,7 @@ public sealed class BuildLevelTests
             """;
         var file = folder.Compile("Halls", source, libraries: WriteReleased(folder));
 
-        Assert.Equal(new NeededLevel(member is null ? Levels.NamesBuilds : Levels.SendsMessages, member), MemberLevels.Find([file]));
+        Assert.Equal(new NeededLevel(member is null ? Replay.NamesBuilds : Replay.SendsMessages, member), MemberLevels.Find([file]));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
@@ -53,7 +54,7 @@ public sealed class CountedStepTests
         var hall = Load(folder);
         var call = hall.Invocation("fill", ("key", "k"), ("seats", 200_000));
 
-        Assert.True(hall.Apply(call, new ApplyContext { Level = Levels.NamesBuilds }).Outcome.IsDone);
+        Assert.True(hall.Apply(call, new ApplyContext { Level = Replay.NamesBuilds }).Outcome.IsDone);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Csmr.Client;
 using Csmr.Client.InMemory;
 using Csmr.Composition.Plans;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode.Entities;
 using Microsoft.Extensions.Time.Testing;
@@ -47,7 +48,7 @@ public sealed class EntityValueTests
     [InlineData("replaced", "False False False")]
     public void Comparer_ThatNoInitializerGives_ComesBack_AndFailsTheCallBelowLevel9(string how, string expected)
     {
-        var (party, earlier) = (new MachineUnderTest(new EntityType(typeof(Party))), new ApplyContext { Level = Levels.NamesBuilds });
+        var (party, earlier) = (new MachineUnderTest(new EntityType(typeof(Party))), new ApplyContext { Level = Replay.NamesBuilds });
         var keep = party.Invocation("keep", ("key", "k"), ("how", how));
         var failure = Record.Exception(() => party.Fresh().Apply(keep, earlier));
         Assert.Equal(how == "usual" ? null : typeof(InvalidOperationException), failure?.GetType());

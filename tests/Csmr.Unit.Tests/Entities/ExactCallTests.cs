@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using Csmr.Client;
 using Csmr.Client.InMemory;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode.Entities;
 using Microsoft.Extensions.Time.Testing;
@@ -99,7 +100,7 @@ public sealed class ExactCallTests
     {
         var warnings = new List<string>();
         var desk = new MachineUnderTest(new EntityType(typeof(Desk)) { Warn = warnings.Add });
-        var (order, earlier) = (desk.Invocation("order", ("key", "k")), new ApplyContext { Level = Levels.NamesBuilds });
+        var (order, earlier) = (desk.Invocation("order", ("key", "k")), new ApplyContext { Level = Replay.NamesBuilds });
         var count = desk.Invocation("count", ("key", "k"), ("line", Value.OfJson("""{"count":-5}"""u8.ToArray())));
 
         Assert.Equal(("{}", Value.Of(-5)), (desk.Apply(order, earlier)["result"].ToString(), desk.Apply(count, earlier)["result"]));

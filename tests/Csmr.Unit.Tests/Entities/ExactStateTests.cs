@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Csmr.Entities;
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode.Entities;
 
@@ -12,7 +13,7 @@ namespace Csmr.Unit.Tests.Entities;
 /// <summary>G6: a state comes back as it was, or the call fails and says why.</summary>
 public sealed class ExactStateTests
 {
-    private static readonly ApplyContext Earlier = new(new Slot(1), 1000, default) { Level = Levels.NamesBuilds };
+    private static readonly ApplyContext Earlier = new(new Slot(1), 1000, default) { Level = Replay.NamesBuilds };
 
     [Theory]
     [InlineData(typeof(Post), "ann ann bo", "1 1 2")]

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
@@ -68,16 +69,16 @@ public sealed class OwnLibraryTests
 
     [Theory]
     [InlineData("", Levels.First, "old new")]
-    [InlineData("", Levels.OwnLibraries, "new")]
-    [InlineData("a", Levels.NamesBuilds, "a old new")]
-    [InlineData("a", Levels.OwnLibraries, "a new")]
-    [InlineData("old a", Levels.OwnLibraries, "a old new")]
+    [InlineData("", Replay.OwnLibraries, "new")]
+    [InlineData("a", Replay.NamesBuilds, "a old new")]
+    [InlineData("a", Replay.OwnLibraries, "a new")]
+    [InlineData("old a", Replay.OwnLibraries, "a old new")]
     public void Server_KeepsBothIds_WhileTheLogMayGetTheEarlierOne(string before, int level, string after)
     {
         var kept = new KeptBuilds(before.Split(' ', StringSplitOptions.RemoveEmptyEntries), First: null, IsReleased: true).Start("new", "old", level);
 
         Assert.Equal(after, string.Join(' ', kept.Ids));
-        Assert.True(kept.Release().Start("new", "old", Levels.OwnLibraries).IsReleased);
+        Assert.True(kept.Release().Start("new", "old", Replay.OwnLibraries).IsReleased);
     }
 
     private static long AskFee(IStateMachineType wallet) => new MachineUnderTest(wallet).Call("fee", ("key", "k"))["result"].AsLong();

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Entities;
@@ -31,6 +32,6 @@ public sealed class SameResultTests(WrittenEntities<SameResultTests> entities) :
         var machine = new MachineUnderTest(type);
         var call = machine.Invocation("run", ("key", "k"), ("n", 3));
 
-        Assert.Equal(json, machine.Apply(call, new ApplyContext { Level = Levels.NamesBuilds })["result"].ToString());
+        Assert.Equal(json, machine.Apply(call, new ApplyContext { Level = Replay.NamesBuilds })["result"].ToString());
     });
 }

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
@@ -36,7 +37,7 @@ public sealed class EndedReadTests
     }
 
     [Fact]
-    public void Read_AtLevel7_SeesTheKeyUntilItIsDeleted() => Assert.Equal("1", Read(StartStore(Levels.ValuesExpire), TransferOperations.Pack("get", A), StartMs + 9_000));
+    public void Read_AtLevel7_SeesTheKeyUntilItIsDeleted() => Assert.Equal("1", Read(StartStore(Replay.ValuesExpire), TransferOperations.Pack("get", A), StartMs + 9_000));
 
     [Fact]
     public void Queues_AfterTheLastLeaseOfAJob_CountItAsDead()

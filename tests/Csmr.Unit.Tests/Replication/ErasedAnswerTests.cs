@@ -1,5 +1,6 @@
 using System.Text;
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
@@ -56,7 +57,7 @@ public sealed class ErasedAnswerTests
         var type = ShippedMachines.Catalog.Find("kv")!;
         var store = new ReplicatedMachine(type, MachineSettings.Defaults(type.Definition));
         store.Writes.Changes = new ChangeHistory();
-        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.ErasesData, MachineDefinition.FirstVersion);
+        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Replay.ErasesData, MachineDefinition.FirstVersion);
         store.Apply(store.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
         return store;
     }

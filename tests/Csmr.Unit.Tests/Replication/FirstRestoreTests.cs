@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
@@ -48,7 +49,7 @@ public sealed class FirstRestoreTests
         var type = ShippedMachines.Catalog.Find(name)!;
         var group = new ReplicatedMachine(type, MachineSettings.Defaults(type.Definition));
         var raised =
-            GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.KeepsIdentity, MachineDefinition.FirstVersion);
+            GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Replay.KeepsIdentity, MachineDefinition.FirstVersion);
         group.Apply(group.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
         return (type, group);
     }

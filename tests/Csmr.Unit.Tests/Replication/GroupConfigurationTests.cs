@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Unit.Tests.Replication;
@@ -7,7 +8,7 @@ public sealed class GroupConfigurationTests
 {
     [Theory]
     [InlineData(Levels.First, "finish it first")]
-    [InlineData(Levels.ManyReplicaIds, null)]
+    [InlineData(Replay.ManyReplicaIds, null)]
     public void FindExcess_AThousandReplicasWereReplaced_GoesOnAtTheNewestLevel(int level, string? reason)
     {
         var configuration = GroupConfiguration.Initial([new Member(new ReplicaId(0), Node: "n0")]).Raised(level, MachineDefinition.FirstVersion);

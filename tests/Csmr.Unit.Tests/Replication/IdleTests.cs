@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Unit.Tests.Replication;
@@ -92,7 +93,7 @@ public sealed class IdleTests
     [Fact]
     public void Group_BelowTheLevel_StaysAwake()
     {
-        var group = new PacedGroup(seed: 0, Levels.GroupsIdle - 1);
+        var group = new PacedGroup(seed: 0, Replay.GroupsIdle - 1);
         group.Run(300);
         Assert.DoesNotContain(group.Rules, static rule => rule.IsIdle);
     }
@@ -100,13 +101,13 @@ public sealed class IdleTests
     [Fact]
     public void Leader_WhoseHostHasWork_StaysAwake()
     {
-        var group = new PacedGroup(seed: 0, Levels.GroupsIdle) { LeaderHasWork = true };
+        var group = new PacedGroup(seed: 0, Replay.GroupsIdle) { LeaderHasWork = true };
         group.Run(300);
         Assert.Equal([group.Nodes.Leader], Enumerable.Range(0, 3).Where(i => !group.Rules[i].IsIdle));
     }
 
     private static IEnumerable<PacedGroup> MakeGroups() =>
-        Enumerable.Range(0, Seeds).Select(static seed => new PacedGroup(seed, Levels.GroupsIdle));
+        Enumerable.Range(0, Seeds).Select(static seed => new PacedGroup(seed, Replay.GroupsIdle));
 
     /// <summary>Each host has its beats at other moments. Every second wake-up of a follower for its leader is lost.</summary>
     private sealed class PacedGroup

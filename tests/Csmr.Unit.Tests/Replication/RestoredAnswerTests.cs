@@ -2,6 +2,7 @@ using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -39,7 +40,7 @@ public sealed class RestoredAnswerTests
     [Fact]
     public void Repetition_OfACallBehindTheRestore_GetsItsAnswer()
     {
-        var group = Start("here", Levels.RestoreSplitsEntry);
+        var group = Start("here", Replay.RestoreSplitsEntry);
         var (before, restore, behind) = (Add("before"), Commit("r"), Add("behind"));
         Apply(group, Stage("r"), before, restore, behind);
 
@@ -57,7 +58,7 @@ public sealed class RestoredAnswerTests
     [Fact]
     public void Repetition_AtTheLevelBefore_IsSupersededInTheWholeEntry()
     {
-        var group = Start("here", Levels.RestoreSplitsEntry - 1);
+        var group = Start("here", Replay.RestoreSplitsEntry - 1);
         var (before, restore, behind) = (Add("before"), Commit("r"), Add("behind"));
         Apply(group, Stage("r"), before, restore, behind);
 
@@ -71,7 +72,7 @@ public sealed class RestoredAnswerTests
     [Fact]
     public void Repetition_OfACallBetweenTwoRestores_IsSuperseded()
     {
-        var group = Start("here", Levels.RestoreSplitsEntry);
+        var group = Start("here", Replay.RestoreSplitsEntry);
         var (first, between, second, behind) = (Commit("r"), Add("between"), Commit("s"), Add("behind"));
         Apply(group, Stage("r"), first, between, Stage("s"), second, behind);
 
@@ -83,7 +84,7 @@ public sealed class RestoredAnswerTests
     [Fact]
     public void Repetition_OfCallsThatWaited_DependsOnTheirPlaceInTheEntry()
     {
-        var (here, calls) = ExecuteAfterWaiting(Levels.RestoreSplitsEntry);
+        var (here, calls) = ExecuteAfterWaiting(Replay.RestoreSplitsEntry);
 
         CommandReplyKind[] expected =
         [
@@ -98,8 +99,8 @@ public sealed class RestoredAnswerTests
     /// <summary>The first answer is no replicated state, so it does not depend on the level.</summary>
     [Theory]
     [InlineData(Levels.First)]
-    [InlineData(Levels.RestoreEndsAnswers)]
-    [InlineData(Levels.RestoreSplitsEntry)]
+    [InlineData(Replay.RestoreEndsAnswers)]
+    [InlineData(Replay.RestoreSplitsEntry)]
     public void FirstAnswer_OfCallsThatWaited_IsGivenAtEveryLevel(int level)
     {
         var (here, calls) = ExecuteAfterWaiting(level);

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Services.KeyValue;
 using Csmr.TestKit.Machines;
 
@@ -64,12 +65,12 @@ public sealed class KvExpiryTests
     [Fact]
     public void Key_ThatEndedBeforeARestoreOrTheUpgrade_IsNotRevived()
     {
-        var old = new MachineUnderTest(new KvMachineType()) { Version = Levels.ValuesExpire };
+        var old = new MachineUnderTest(new KvMachineType()) { Version = Replay.ValuesExpire };
         old.Call("put", ("key", "a"), ("value", "1"), ("ttlSeconds", 10));
         old.TimeMs += 10_000;
         Assert.Equal("(value: 1, version: 1)", old.Call("get", ("key", "a")).ToString());
 
-        old.Raise(Levels.KeysEndOnTime);
+        old.Raise(Replay.KeysEndOnTime);
         var restored = old.Travel();
         restored.Succeed(old);
         Assert.Equal("(ok: false, expiresAtMs: null)", restored.Call("touch", ("key", "a")).ToString());

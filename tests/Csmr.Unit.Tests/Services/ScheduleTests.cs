@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Csmr.Composition.Json;
+using Csmr.Machines;
 using Csmr.Services.Schedules;
 using Csmr.TestKit.Machines;
 
@@ -81,12 +82,12 @@ public sealed class ScheduleTests
     }
 
     [Theory]
-    [InlineData(Levels.Schedules, true, "01-01 01:00")]
+    [InlineData(Replay.Schedules, true, "01-01 01:00")]
     [InlineData(Levels.Newest, true, "")]
     [InlineData(Levels.Newest, false, "")]
     public void Skip_AfterAFailedAttempt_GivesNoLateRun(int level, bool isAbandoned, string expected)
     {
-        _schedules = new(new ScheduleMachineType()) { Version = Levels.Schedules, TimeMs = ToMs("2026-01-01 00:10") };
+        _schedules = new(new ScheduleMachineType()) { Version = Replay.Schedules, TimeMs = ToMs("2026-01-01 00:10") };
         Define("0 * * * *", ("missed", "skip"), ("graceSeconds", 2));
         _schedules.TimeMs = ToMs("2026-01-01 01:00");
         Call("abandon-run", ("name", "a"), ("token", Call("take-run")["token"]));

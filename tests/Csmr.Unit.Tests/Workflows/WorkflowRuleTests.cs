@@ -16,7 +16,7 @@ public sealed class WorkflowRuleTests
 
     private static readonly WorkflowEvent Continued = new(EventTypes.Continued);
 
-    public static TheoryData<int> FirstLevels => [Levels.RunsWorkflows, Levels.EndsWorkflows];
+    public static TheoryData<int> FirstLevels => [Replay.RunsWorkflows, Replay.EndsWorkflows];
 
     [Theory]
     [MemberData(nameof(FirstLevels))]
@@ -109,7 +109,7 @@ public sealed class WorkflowRuleTests
         var answer = rig.Call(ClientOperations.Rewind, "w");
         rig.PassSeconds(2 * KeepSeconds);
 
-        if (level < Levels.EndsWorkflows)
+        if (level < Replay.EndsWorkflows)
         {
             Assert.Contains("A rewind might run that operation twice", answer.Outcome.Message, StringComparison.Ordinal);
             return;
@@ -174,7 +174,7 @@ public sealed class WorkflowRuleTests
     [Fact]
     public void Instance_ThatHasEndedInTheLastRelease_StaysWhileItsChildRuns()
     {
-        var rig = Begin(Levels.RunsWorkflows, "root");
+        var rig = Begin(Replay.RunsWorkflows, "root");
         rig.Turn("root", Child(0, "child"), End(Completed));
         rig.Machine.Raise(Levels.Newest);
 
@@ -187,7 +187,7 @@ public sealed class WorkflowRuleTests
     [Fact]
     public void Rewind_OfAnInstanceOfTheLastRelease_GetsTheLostResultsAgain()
     {
-        var rig = Begin(Levels.RunsWorkflows, "w");
+        var rig = Begin(Replay.RunsWorkflows, "w");
         var activity = ReadWork(rig.Turn("w", Task(0), Child(1, "c"), End(Failed)))[0];
         rig.Finish(activity);
         rig.Turn("c", End(Completed));

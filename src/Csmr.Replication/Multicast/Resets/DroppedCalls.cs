@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast.Resets;
@@ -28,7 +29,7 @@ internal sealed class DroppedCalls(OpenRequests requests)
 
     public void Add(Composite composite)
     {
-        if (composite.Call.Destinations.Count < 3 || composite.ReadsOnly || requests.Level < Levels.ResetsGroups)
+        if (composite.Call.Destinations.Count < 3 || composite.ReadsOnly || requests.Level < Replay.ResetsGroups)
         {
             return;
         }

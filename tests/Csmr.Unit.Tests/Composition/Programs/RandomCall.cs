@@ -1,6 +1,7 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 
 namespace Csmr.Unit.Tests.Composition.Programs;
 
@@ -34,7 +35,7 @@ internal sealed class RandomCall
     /// <param name="level">The level of its expressions. From level 8 on, the machines of marked steps may throw.</param>
     public RandomCall(int seed, bool rollsStepsBack = false, int level = Levels.First)
     {
-        (_seed, _random, _isThird) = (seed, new Random(seed), level >= Levels.ThirdManifestVersion);
+        (_seed, _random, _isThird) = (seed, new Random(seed), level >= Replay.ThirdManifestVersion);
         _steps = new(() => CompositeCall.Of(Plan!, Arguments!).Program.Steps.ToDictionary(static step => step.Operation, StringComparer.Ordinal));
         var steps = new List<StepPlan>();
         for (var count = _random.Next(1, 9); steps.Count < count;)

@@ -5,6 +5,7 @@ using Csmr.Composition.Explaining;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Services;
 
 namespace Csmr.Unit.Tests.Composition.Versions;
@@ -98,7 +99,7 @@ public sealed class ApiVersionTests
         var operation = Assert.Single(plan.Operations, static one => one.Name.StartsWith("delete-all", StringComparison.Ordinal));
 
         Assert.Equal(("delete-all", "delete-all-v3"), (operation.Name, operation.Steps[0].Operation.Name));
-        Assert.Equal(Levels.ThirdManifestVersion, operation.Versions[0].Version);
+        Assert.Equal(Replay.ThirdManifestVersion, operation.Versions[0].Version);
         Assert.Equal(["prefix", "limit"], operation.Parameters.Select(static parameter => parameter.Name));
     }
 

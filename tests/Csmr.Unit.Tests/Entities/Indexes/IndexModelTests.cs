@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Simulation;
@@ -71,8 +72,8 @@ public sealed class IndexModelTests
     }
 
     [Theory]
-    [InlineData(Levels.IndexesEntities - 1, "not-enabled")]
-    [InlineData(Levels.IndexesEntities, "")]
+    [InlineData(Replay.IndexesEntities - 1, "not-enabled")]
+    [InlineData(Replay.IndexesEntities, "")]
     public void Query_NeedsItsLevel_ButAListDoesNot(int level, string code)
     {
         var plan = new LotBuilds(new Random(1)).Store.GatewayPlan;
@@ -85,8 +86,8 @@ public sealed class IndexModelTests
             [TransferOperations.Pack("count-lot-by-stage(stage)", Value.Of("open")), TransferOperations.Pack("list-lot()")], reads);
 
         Assert.Equal([code, ""], CommandBatch.ReadReplies(machine.Read(reads.ToArray()), 2).Select(static reply => reply.Outcome!.Code));
-        Assert.Equal(Levels.IndexesEntities, plan.Operations.Single(static one => one.Name == "count-lot-by-stage").Level);
-        Assert.Equal(Levels.SpreadsOperations, plan.Operations.Single(static one => one.Name == "list-lot").Level);
+        Assert.Equal(Replay.IndexesEntities, plan.Operations.Single(static one => one.Name == "count-lot-by-stage").Level);
+        Assert.Equal(Replay.SpreadsOperations, plan.Operations.Single(static one => one.Name == "list-lot").Level);
     }
 
     private static bool IsBuilding(FollowedGroup group, string operation) =>

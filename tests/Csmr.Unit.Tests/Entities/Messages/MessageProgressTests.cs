@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 using Csmr.Services.Queues;
@@ -139,7 +140,7 @@ public sealed class MessageProgressTests
     [Fact]
     public void Send_BelowItsLevel_FailsWithTheAdvice()
     {
-        var old = new PeerCluster(new Random(1), ["h"], Levels.SendsMessages - 1);
+        var old = new PeerCluster(new Random(1), ["h"], Replay.SendsMessages - 1);
         Assert.Contains("csmr upgrade finish", old.Execute("tell", new { key = "a", to = "k" }).Outcome!.Message, StringComparison.Ordinal);
         Assert.Null(old.Read("a"));
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
@@ -27,7 +28,7 @@ public sealed class MessageWalkTests
     private static HashSet<string> Walk(int seed)
     {
         var random = new Random(seed);
-        var cluster = new PeerCluster(random, ["h", "p"], seed % 4 == 0 ? Levels.SendsMessages : Levels.Newest);
+        var cluster = new PeerCluster(random, ["h", "p"], seed % 4 == 0 ? Replay.SendsMessages : Levels.Newest);
         var seen = new HashSet<string>();
         var line = random.GetItems(Keys, 2);
         for (var step = 0; step < 2500; step++)

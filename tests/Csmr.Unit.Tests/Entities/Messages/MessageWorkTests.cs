@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 using Csmr.Replication.Paxos;
@@ -48,8 +49,8 @@ public sealed class MessageWorkTests
     }
 
     [Theory]
-    [InlineData(Levels.SendsMessages, 10)]
-    [InlineData(Levels.BoundsDeliveries, 4)]
+    [InlineData(Replay.SendsMessages, 10)]
+    [InlineData(Replay.BoundsDeliveries, 4)]
     public void SlowLaterCalls_BeyondTheStepsOfTheirEntry_StayDueWithoutAFailure(int level, int executed)
     {
         var cluster = new PeerCluster(new Random(1), ["h"], level);

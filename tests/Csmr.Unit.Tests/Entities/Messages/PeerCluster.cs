@@ -6,6 +6,7 @@ using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 using Csmr.Replication.Multicast;
@@ -319,7 +320,7 @@ internal sealed class PeerCluster : IKeyLocations
     {
         var call = new MulticastCall(groups, program.ToBytes());
         var packed = (call with { Request = MulticastCall.GetRequestFingerprint(call.Pack()) }).Pack();
-        var giveUp = Groups[0].Leader.Level < Levels.GivesCallsUp ? GiveUpRule.Never : GiveUpRules.Choose(readsOnly: false, program);
+        var giveUp = Groups[0].Leader.Level < Replay.GivesCallsUp ? GiveUpRule.Never : GiveUpRules.Choose(readsOnly: false, program);
         return MakeCommand(packed) with { IsComposite = true, GiveUp = giveUp };
     }
 
