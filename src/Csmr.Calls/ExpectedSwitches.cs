@@ -3,8 +3,7 @@ using System.Collections.Concurrent;
 namespace Csmr.Calls;
 
 /// <summary>
-/// G13: calls wait for a switch of builds only for a bounded time, whatever the leader says. A leader of an older release announces its
-/// switch also while that cannot begin. Thread-safe.
+/// G13: calls wait for a switch of builds only for a bounded time, whatever the leader says. Thread-safe.
 /// </summary>
 internal sealed class ExpectedSwitches(TimeSpan patience, TimeProvider clock)
 {

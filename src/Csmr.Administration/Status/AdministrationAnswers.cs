@@ -8,7 +8,7 @@ public sealed record UpgradeAnswer(
     [property: JsonRequired] int Level,
     int Newest,
     bool IsFinished,
-    bool? IsKnown, // Older gateways do not send it.
+    bool IsKnown,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? FinishesInSeconds,
     [property: JsonRequired] IReadOnlyList<string> Obstacles,
     IReadOnlyList<SiloVersion> Silos,

@@ -23,7 +23,7 @@ public sealed record OperationAnswer(
     [property: Description("A short description."), JsonRequired] string Summary,
     [property: Description("`read` or `update`.")] string Access,
     [property: Description("Whether the operation changes nothing that other callers can see. Some updates only read, because their "
-        + "answer depends on the time. If there is no answer, you can retry the call.")] bool? ChangesNothing, // Older gateways lack it.
+        + "answer depends on the time. If there is no answer, you can retry the call.")] bool ChangesNothing,
     [property: Description("True if the operation has changed something also when its result is false or null; else missing.")]
     bool? ChangesIfNo,
     [property: Description("`atomic` or `independent`.")] string Consistency,

@@ -15,7 +15,7 @@ internal sealed record CallableOperation(OperationAnswer Described)
 
     public string Summary => Described.Summary;
 
-    public bool IsRead => Described.ChangesNothing == true;
+    public bool IsRead => Described.ChangesNothing;
 
     public bool IsRemoved => Described.Removed is { Length: > 0 };
 

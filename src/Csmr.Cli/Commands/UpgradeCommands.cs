@@ -74,7 +74,7 @@ internal static class UpgradeCommands
             return;
         }
 
-        screen.Print(status.IsKnown == false ? "the level is not known, because some groups do not answer"
+        screen.Print(!status.IsKnown ? "the level is not known, because some groups do not answer"
             : status.Obstacles.Count > 0 || status.Level == status.Newest ? $"level {status.Level}"
             : $"level {status.Level}, {status.Newest} is possible");
         var machines = status.Groups

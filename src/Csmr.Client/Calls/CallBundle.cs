@@ -98,7 +98,6 @@ public static class CallBundle
                 writer.String(step.Detail);
             }
 
-            // Other answers do not have these fields, so older clients can read them.
             if (reply.Status == CallStatus.Expired)
             {
                 writer.VarInt(reply.GroupTimeMs);

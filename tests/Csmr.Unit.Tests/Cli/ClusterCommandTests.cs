@@ -65,11 +65,11 @@ public sealed class ClusterCommandTests
         Assert.Equal("the level is not known, because some groups do not answer\nobstacle: n1 does not run\n", output);
     }
 
-    /// <summary>The gateway is of another release: it lacks a member, and has one that this program does not know.</summary>
+    /// <summary>The gateway is of a later release: it has a member that this program does not know.</summary>
     [Fact]
     public async Task UpgradeStatus_OfAnotherRelease_IsRead_AndItsJsonIsPrintedWhole()
     {
-        const string Status = """{"level":7,"newest":9,"isFinished":false,"later":{"a":[1]},"obstacles":[],"groups":[]}""";
+        const string Status = """{"level":7,"newest":9,"isFinished":false,"isKnown":true,"later":{"a":[1]},"obstacles":[],"groups":[]}""";
         var (_, text, _, _) = await GatewayDouble.RunAsync("", [("200 OK", Status)], "upgrade", "status");
         var (_, json, _, _) = await GatewayDouble.RunAsync("", [("200 OK", Status)], "upgrade", "status", "--json");
 

@@ -26,7 +26,7 @@ public sealed record BuildStatus([property: Id(0)] string Running, [property: Id
     [Id(6)]
     public bool IsRefused { get; init; }
 
-    /// <summary>Null if no entity of the group waits for a migration. That needs level 10, so no older server gets one.</summary>
+    /// <summary>Null if no entity of the group waits for a migration.</summary>
     [Id(7)]
     public MigrationStatus? Migration { get; init; }
 

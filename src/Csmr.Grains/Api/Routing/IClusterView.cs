@@ -221,7 +221,7 @@ public sealed record ReplicaStatus
     [Id(26)]
     public BuildStatus? Code { get; init; }
 
-    /// <summary>The id that the next new member gets, by that configuration; 0 from an older program.</summary>
+    /// <summary>The id that the next new member gets, by that configuration.</summary>
     [Id(27)]
     public int NextReplica { get; init; }
 
@@ -241,7 +241,6 @@ public sealed record ReplicaStatus
     [Id(31)]
     public IReadOnlyList<LaneEntry> Lanes
     {
-        // An older program does not send them.
         get => field ?? [];
         init;
     }
@@ -371,7 +370,7 @@ public sealed record PendingEntry
     [Id(2)]
     public required string State { get; init; }
 
-    /// <summary>The operations of its steps; null from an older program.</summary>
+    /// <summary>The operations of its steps.</summary>
     [Id(3)]
     public string? Operation { get; init; }
 
@@ -379,7 +378,7 @@ public sealed record PendingEntry
     [Id(4)]
     public long AgeMs { get; init; }
 
-    /// <summary>The group whose message it needs, or a call in front of it does; null from an older program.</summary>
+    /// <summary>The group whose message it needs, or a call in front of it does.</summary>
     [Id(5)]
     public string? WaitsFor { get; init; }
 
