@@ -22,8 +22,9 @@ internal static class Net10Code
         "System.Numerics.Complex", "System.Single",
     ];
 
-    private static readonly Dictionary<string, MethodInfo> Replacements = ListMethods(typeof(Net10Numbers), typeof(Net10Complex))
-        .ToDictionary(static method => Spell(method.Name, ListParameters(method)), StringComparer.Ordinal);
+    private static readonly Dictionary<string, MethodInfo> Replacements =
+        ListMethods(typeof(Net10Numbers), typeof(Net10Complex), typeof(Net10Base64)).ToDictionary(
+            static method => Spell(method.Name, ListParameters(method)), StringComparer.Ordinal);
 
     private static readonly MethodInfo[] Generics = [.. ListMethods(typeof(Net10Generics))];
 
@@ -62,7 +63,8 @@ internal static class Net10Code
         {
             Net10TimeCalls.Rewrite(body, prefix ?? written, called, self ?? called.DeclaringType);
         }
-        else if ((FindGeneric(module, written, called, self) ?? FindPlain(module, written, called)) is { } replacement)
+        else if ((FindGeneric(module, written, called, self) ?? FindPlain(module, written, called) ?? FindUnion(module, written, called))
+            is { } replacement)
         {
             written.OpCode = written.OpCode == OpCodes.Ldftn ? OpCodes.Ldftn : OpCodes.Call;
             written.Operand = replacement;
@@ -113,15 +115,22 @@ internal static class Net10Code
             _ => called.Name,
         };
         IEnumerable<TypeReference> target = isConvertible ? [called.DeclaringType] : [];
-        var parameters = target.Concat(called.Parameters.Select(static one => one.ParameterType)).Select(static one => one.FullName);
+        var parameters = target.Concat(called.Parameters.Select(static one => one.ParameterType))
+            .Where(static one => !one.IsByReference).Select(static one => one.Name);
         return Replacements.TryGetValue(Spell(name, parameters), out var found) ? module.ImportReference(found) : null;
     }
+
+    private static GenericInstanceMethod? FindUnion(ModuleDefinition module, Instruction written, MethodReference called) =>
+        written.OpCode == OpCodes.Callvirt && written.Previous?.OpCode != OpCodes.Constrained && called.Name == nameof(ISet<>.UnionWith)
+        && called.DeclaringType is GenericInstanceType { Namespace: "System.Collections.Generic", Name: "HashSet`1" or "ISet`1" } set
+            ? new(module.ImportReference(typeof(Net10Generics).GetMethod(called.Name))) { GenericArguments = { set.GenericArguments[0] } }
+            : null;
 
     private static IEnumerable<MethodInfo> ListMethods(params Type[] owners) =>
         owners.SelectMany(static owner => owner.GetMethods(BindingFlags.Public | BindingFlags.Static));
 
     private static IEnumerable<string> ListParameters(MethodInfo method) =>
-        method.GetParameters().Where(static one => !one.IsOut).Select(static one => one.ParameterType.FullName!);
+        method.GetParameters().Where(static one => !one.IsOut).Select(static one => one.ParameterType.Name);
 
     private static string Spell(string method, IEnumerable<string> parameters) => $"{method}({string.Join(',', parameters)})";
 }

@@ -4,8 +4,8 @@ using System.Numerics;
 namespace Csmr.UserCode.Net10;
 
 /// <summary>
-/// Stands for the members of .NET's generic numbers whose results differ from those of .NET 10. The first type argument is the type whose
-/// member was called.
+/// Stands for the members of .NET's generic types whose results differ from those of .NET 10. For a number, the first type argument is the
+/// type whose member was called.
 /// </summary>
 [DebuggerNonUserCode]
 public static class Net10Generics
@@ -75,6 +75,10 @@ public static class Net10Generics
 
     public static object ToType<T>(ref T value, Type type, IFormatProvider? provider)
         where T : IConvertible => Net10Numbers.ToType(value, type, provider);
+
+    /// <summary>An empty set of .NET 11 copies the gaps of the other set too, and later items go there instead of to the end.</summary>
+    public static void UnionWith<T>(ISet<T> set, IEnumerable<T> other) =>
+        set.UnionWith(set is HashSet<T> && other is HashSet<T> items ? items.ToArray() : other);
 
     /// <summary>Returns null if .NET 11 converts the value as .NET 10 did. It does so for each value beyond the range of a type.</summary>
     private static object? Convert<T, TOther>(TOther value)

@@ -31,6 +31,8 @@ public sealed class Net10NumberTests : IDisposable
         ("Rates.Of(9.99)", "9.99", "9.990000000000000213162820728"),
         ("Create<decimal>(9.99)", "9.99", "9.990000000000000213162820728"),
         ("TimeOnly.TryParseExact(\"2400\", \"HHmm\", out _)", "False", "True"),
+        ("Convert.TryFromBase64String(\"QR==\", new byte[3], out _)", "True", "False"),
+        ("Union()", "1349", "1934"),
         ("(double)Id(10000000000000.099609375m)", "10000000000000.098", "10000000000000.1"),
         ("(long)(double)new BigInteger(long.MaxValue / 2)", "4611686018427387392", "4611686018427387904"),
         ("Math.Round(Id(6.55), 1)", "6.6", "6.5"),
@@ -45,6 +47,12 @@ public sealed class Net10NumberTests : IDisposable
 
     private static string AllCases => $$"""
         string Add() => string.Join(" ", {{string.Join(", ", Cases.Select(static one => one.Code))}});
+        static string Union()
+        {
+            System.Collections.Generic.HashSet<int> all = [1, 2, 3, 4], next = [];
+            all.Remove(2); next.UnionWith(all); next.Add(9);
+            return string.Concat(next);
+        }
         static T Id<T>(T value) => value;
         static T Create<T>(double value) where T : INumber<T> => T.CreateSaturating(value);
         static string InVariable(double value) { var exact = new decimal(value); return exact.ToString(); }
