@@ -141,9 +141,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
     private static List<JsonPropertyInfo> ListMembers(JsonTypeInfo type) =>
         type.Type.IsAbstract ? [] : [.. type.Properties.Where(static member => member is { Get: not null, IsExtensionData: false })];
 
-    private static bool IsComputed(JsonPropertyInfo member) =>
-        member is { Set: null, AssociatedParameter: null } && HiddenSetters.Find(member.AttributeProvider) is null
-        && TypeFields.Of(member.DeclaringType).FindShown(member) is null;
+    private static bool IsComputed(JsonPropertyInfo member) => !TypeFields.MayBeKept(member);
 
     // A typed id is written as the value in it.
     private string? FindInKeys(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)

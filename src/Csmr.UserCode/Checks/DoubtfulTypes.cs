@@ -58,11 +58,9 @@ internal static class DoubtfulTypes
     }
 
     private static string? FindHiddenField(JsonTypeInfo contract) =>
-        WholeObjects.IsOfUser(contract) && (!HiddenFields.IsEntity(contract.Type) || contract.Properties.Any(IsComputed))
+        WholeObjects.IsOfUser(contract) && (!HiddenFields.IsEntity(contract.Type) || contract.Properties.Any(TypeFields.IsOnlyWritten))
             ? new HiddenFields(contract).Describe()
             : null;
-
-    private static bool IsComputed(JsonPropertyInfo member) => member is { Set: null, Get: not null, AssociatedParameter: null };
 
     private static string? FindInMembers(ValueFormat format, JsonTypeInfo contract) => WholeObjects.IsOfUser(contract)
         ? SampleCopies.FindInitialValue(format, contract) ?? SampleCopies.FindChange(format, contract)

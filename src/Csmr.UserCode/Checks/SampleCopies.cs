@@ -77,7 +77,7 @@ internal static class SampleCopies
         }
     }
 
-    private static bool IsSkippedIfDefault(JsonPropertyInfo member) => member is not { Set: null, AssociatedParameter: null }
+    private static bool IsSkippedIfDefault(JsonPropertyInfo member) => TypeFields.MayBeKept(member)
         && (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
             is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 

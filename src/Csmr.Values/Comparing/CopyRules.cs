@@ -34,8 +34,8 @@ internal sealed class CopyRules(JsonSerializerOptions contracts) : IComparisonRu
         && !HiddenFields.IsEntity(method.DeclaringType!);
 
     private bool MayHideInText(Type type) => _hideInText.GetOrAdd(type, static (type, rules) =>
-        TypeFields.Of(type) is var fields && !HiddenFields.IsEntity(type)
-        && fields.All.Except(rules.ListFields(type)).Any(field => !HiddenFields.IsLeftOut(field, fields)), this);
+        !HiddenFields.IsEntity(type)
+        && TypeFields.ListFields(type).Except(rules.ListFields(type)).Any(field => !HiddenFields.IsLeftOut(type, field)), this);
 
     /// <summary>A private field is skipped if only the JSON and the text of its object can tell of it. Both are compared.</summary>
     private FieldInfo[] ListObserved(Type type)
@@ -46,12 +46,12 @@ internal sealed class CopyRules(JsonSerializerOptions contracts) : IComparisonRu
             return isTuple ? type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) : [];
         }
 
-        var fields = TypeFields.Of(type);
-        var seen = fields.Properties.Where(static one => IsForOthers(one.GetMethod!) && !HiddenFields.IsIgnored(one)).ToArray();
-        var shown = seen.Select(one => fields.FindShown(one)?.Field).ToArray();
+        var seen = TypeFields.ListProperties(type).Where(static one => IsForOthers(one.GetMethod!) && !HiddenFields.IsIgnored(one))
+            .ToArray();
+        var named = seen.Select(one => TypeFields.FindNamed(type, one)).ToArray();
         var showsAll = IsOfLibrary(type) || TypeFields.ListMethods(type).Any(Answers)
-            || Array.Exists(seen, one => !one.GetMethod!.IsPublic && fields.FindShown(one) is null);
-        var kept = fields.All.Where(field => !HiddenFields.IsLeftOut(field, fields));
-        return [.. kept.Where(field => showsAll || !field.IsPrivate || shown.Contains(field))];
+            || Array.Exists(seen, one => !one.GetMethod!.IsPublic && TypeFields.FindNamed(type, one) is null);
+        var kept = TypeFields.ListFields(type).Where(field => !HiddenFields.IsLeftOut(type, field));
+        return [.. kept.Where(field => showsAll || !field.IsPrivate || named.Contains(field))];
     }
 }

@@ -11,8 +11,7 @@ internal static class HiddenSetters
         FieldInfo field => field.SetValue,
         PropertyInfo { SetMethod: { } setter } => (owner, value) =>
             setter.Invoke(owner, BindingFlags.DoNotWrapExceptions, null, [value], null),
-        PropertyInfo property when property.DeclaringType!
-            .GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } field => field.SetValue,
+        PropertyInfo property when TypeFields.FindAutomatic(property) is { } field => field.SetValue,
         _ => null,
     };
 }

@@ -7,7 +7,8 @@ namespace Csmr.Comparing;
 
 /// <summary>A value that equals a public static object of its class, such as <c>Stage.Paid</c>, is read as that object.</summary>
 /// <param name="plain">The same format without this converter.</param>
-internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterFactory
+/// <param name="reading">The same, if it reads with other contracts than it writes.</param>
+internal sealed class KnownObjects(JsonSerializerOptions plain, JsonSerializerOptions? reading = null) : JsonConverterFactory
 {
     private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public;
 
@@ -19,7 +20,7 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
         && plain.GetTypeInfo(typeToConvert) is { PolymorphismOptions: null } contract && WholeObjects.IsOfUser(contract);
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
-        (JsonConverter)Activator.CreateInstance(typeof(Of<>).MakeGenericType(typeToConvert), plain)!;
+        (JsonConverter)Activator.CreateInstance(typeof(Of<>).MakeGenericType(typeToConvert), plain, reading ?? plain)!;
 
     // A class with a collection counts only if nobody else can make one. A Cart.Empty is no constant.
     private static bool IsValue(FieldInfo field) => field.FieldType.IsValueType || field.FieldType == typeof(string);
@@ -40,7 +41,7 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
         .Where(field => field.IsPublic || type.GetProperty(ValueLoss.GetWrittenName(field), Statics) is not null);
 
     [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection.")]
-    private sealed class Of<T>(JsonSerializerOptions plain) : JsonConverter<T>
+    private sealed class Of<T>(JsonSerializerOptions plain, JsonSerializerOptions reading) : JsonConverter<T>
         where T : class
     {
         private readonly ILookup<string, T> _known = ListFields(typeof(T)).Select(static field => field.GetValue(null)).OfType<T>()
@@ -48,7 +49,7 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
 
         public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            var value = JsonSerializer.Deserialize<T>(ref reader, plain);
+            var value = JsonSerializer.Deserialize<T>(ref reader, reading);
             return _known[JsonSerializer.Serialize(value, plain)].FirstOrDefault() ?? value;
         }
 

@@ -115,5 +115,5 @@ internal static class RenamedMembers
 
     private static bool IsAlwaysWritten(JsonPropertyInfo member) =>
         member is { Get: not null, ShouldSerialize: null, Options.DefaultIgnoreCondition: JsonIgnoreCondition.Never }
-        && (member.AssociatedParameter is not null || member.Set is not null);
+        && TypeFields.MayBeKept(member);
 }

@@ -34,11 +34,12 @@ internal sealed class ValueFormat
         };
         Contracts.MakeReadOnly();
         _rules = new CopyRules(Contracts);
-        Reading = new JsonSerializerOptions(Contracts)
+        var checking = new JsonSerializerOptions(Contracts)
         {
-            Converters = { new KnownObjects(Contracts), new ReadOnlyCollections() },
-            TypeInfoResolver = Contracts.TypeInfoResolver!.WithAddedModifier(contract => ComputedMembers.Compare(contract, Contracts)),
+            Converters = { new ReadOnlyCollections() },
+            TypeInfoResolver = Contracts.TypeInfoResolver!.WithAddedModifier(contract => CopyCheck.Add(contract, Contracts)),
         };
+        Reading = new JsonSerializerOptions(checking) { Converters = { new KnownObjects(Contracts, checking) } };
         Reading.MakeReadOnly();
         Writing = new JsonSerializerOptions(Contracts)
         {

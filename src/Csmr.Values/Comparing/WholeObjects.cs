@@ -7,8 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Csmr.Comparing;
 
 /// <summary>
-/// Lets the serializer read each member that it writes: those without a public setter, those that show a private field, and those of a
-/// class without a constructor that it can use. It skips the checks of such a class, so it is not for the arguments of callers.
+/// Lets the serializer read each member that it writes: those without a public setter, and those of a class without a constructor
+/// that it can use. It skips the checks of such a class, so it is not for the arguments of callers.
 /// </summary>
 internal static class WholeObjects
 {
@@ -39,25 +39,17 @@ internal static class WholeObjects
             contract.CreateObject = () => constructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(contract.Type);
         }
 
-        var fields = TypeFields.Of(contract.Type);
-        foreach (var member in contract.Properties.Where(static one => one is { Set: null, Get: not null, AssociatedParameter: null }))
+        foreach (var member in contract.Properties.Where(TypeFields.IsOnlyWritten))
         {
-            var shown = member.AttributeProvider is PropertyInfo { SetMethod: null } property ? fields.FindShown(property)?.Field : null;
-            member.Set = shown is null
+            var own = member.AttributeProvider is PropertyInfo { SetMethod: null } property ? TypeFields.FindAutomatic(property) : null;
+            member.Set = own is null
                 ? HiddenSetters.Find(member.AttributeProvider)
-                : (owner, value) => shown.SetValue(owner, Convert(value, shown, owner, contract.Options));
+                : (owner, value) => own.SetValue(owner, Convert(value, own, owner, contract.Options));
         }
     }
 
-    // The serializer can use one if each parameter belongs to a member.
-    private static ConstructorInfo? FindUsable(JsonTypeInfo contract) =>
-        contract.ConstructorAttributeProvider is ConstructorInfo constructor
-        && constructor.GetParameters().Length == contract.Properties.Count(static one => one.AssociatedParameter is not null)
-            ? constructor
-            : null;
-
     /// <summary>Makes the value of a field of what its property has shown. A collection keeps the comparer of its initializer.</summary>
-    private static object? Convert(object? shown, FieldInfo field, object owner, JsonSerializerOptions options)
+    public static object? Convert(object? shown, FieldInfo field, object owner, JsonSerializerOptions options)
     {
         if (shown is null)
         {
@@ -77,6 +69,13 @@ internal static class WholeObjects
             && items.ParameterType.IsInstanceOfType(value) && second.ParameterType.IsInstanceOfType(comparer));
         return copying?.Invoke([value, comparer]) ?? value;
     }
+
+    // The serializer can use one if each parameter belongs to a member.
+    private static ConstructorInfo? FindUsable(JsonTypeInfo contract) =>
+        contract.ConstructorAttributeProvider is ConstructorInfo constructor
+        && constructor.GetParameters().Length == contract.Properties.Count(static one => one.AssociatedParameter is not null)
+            ? constructor
+            : null;
 
     // JSON has the top of a stack first, and the serializer pushes in that order.
     private static void Reverse(object stack)

@@ -51,8 +51,6 @@ public sealed class HiddenFieldTests
             "T.Value would come back"),
         ($"class T {{ List<int> _a = []; public int Count => _a.Count; public void Add(int n) => _a.Add(n); {Make} }}",
             "T.Count depends on _a"),
-        ($"class T {{ List<int> _a = []; public IEnumerable<int> Odd => _a.Where(n => n % 2 == 1); public void Add(int n) => _a.Add(n); "
-            + $"{Make} }}", "T.Odd depends on _a"),
         ($"class T {{ int _n; public IEnumerable<int> All {{ get {{ yield return _n; }} }} public void Add(int n) => _n += n; {Make} }}",
             "T.All would come back"),
         ($"class T {{ public int Id; int _n; public int Total() => _n; public void Add(int n) => _n += n; {Make} }}",
@@ -62,13 +60,9 @@ public sealed class HiddenFieldTests
         ($"class T {{ public string Name; string _nick; public string Nick => _nick ??= Name; "
             + $"public void Add(int n) => _nick = n.ToString(); {Make} {Show("Nick")} }}", null),
         ($"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
-            + $"protected override int Sum() => _s; public void Add(int n) => _s += n; {Make} {Show("Total")} }}", null),
-        ($"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
             + $"protected override int Sum() => _s + 1; public void Add(int n) => _s += n; {Make} }}", "T.Total would come back"),
         ($"class T {{ public int N; [JsonIgnore] int? _t; public int Twice() => _t ??= N * 2; public void Add(int n) => N += n; "
             + $"{Make} {Show("Twice()")} }}", null),
-        ($"class T {{ public int N; bool _touched; [JsonIgnore] public bool IsDirty => _touched; "
-            + $"public void Add(int n) {{ N += n; _touched = true; }} {Make} {Show("N")} }}", null),
         ("class T { public T(string value) { if (!value.Contains('@')) throw new System.Exception(value + \" is wrong\"); "
             + $"Value = value.Trim(); }} public string Value {{ get; }} public static T Make() => new(\"a@b\"); {Show("Value")} }}", null),
         ($"class T {{ public static readonly T Paid = new([1]); T(int[] next) => Next = next; public int[] Next {{ get; }} "
@@ -77,16 +71,6 @@ public sealed class HiddenFieldTests
             + $"public static T Make() => new(Enumerable.Range(0, 3).Select(_ => System.Guid.NewGuid())); "
             + $"{Show("Ids.Count()")} }}", null),
         ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice would come back"),
-        ($"class T {{ List<int> _a = [], _b = [9]; public IEnumerable<int> Open => _a; public IList<int> Paid => _b.AsReadOnly(); "
-            + $"public void Add(int n) => _a.Add(n); {Make} {Show("Open.Sum() * Paid.Sum()")} }}", null),
-        ($"class T {{ int _a, _b = 1; public int Net => _a; public int Tax => _b; public int Gross => _a + _b; "
-            + $"public void Add(int n) => _b += _a += n; {Make} {Show("Net * Gross")} }}", null),
-        ($"class T {{ Dictionary<string, int> _a = []; public IReadOnlyDictionary<string, int> Sizes => _a; "
-            + $"public int Of(string key) => _a[key]; public void Add(int n) => _a[\"k\"] = n; {Make} {Show("Of(\"k\")")} }}", null),
-        ($"class T {{ ImmutableList<int> _a = []; public IReadOnlyList<int> Items => _a; public void Add(int n) => _a = _a.Add(n); "
-            + $"{Make} {Show("Items.Sum()")} }}", null),
-        ($"class T {{ List<int> _a = []; public List<int> Big => _a.FindAll(n => n != 3); public List<int> All => _a.ToList(); "
-            + $"public void Add(int n) => _a.Add(n); {Make} }}", "T.All would come back"),
         ($"class T {{ List<int> _a = []; public List<int> A => _a.FindAll(n => n != 3); public int Count => _a.Count; "
             + $"public void Add(int n) => _a.Add(n); {Make} }}", "T.Count would come back"),
         ($"class T {{ int _n; public int N => System.Math.Max(0, _n); public bool Owes => _n < 0; "
@@ -100,11 +84,50 @@ public sealed class HiddenFieldTests
             + $"public static T Make() => Paid; {Show("this == Paid")} }}", null),
         ($"class T {{ public int N; public event System.Action Added; public bool IsBig() => N > 5; "
             + $"public void Add(int n) {{ N += n; Added += () => {{ }}; }} {Make} {Show("IsBig()")} }}", null),
+        ($"class T {{ int _n; public bool IsOff = true; public int N {{ get => _n; set => _n = value; }} public int Due => IsOff ? 0 : _n; "
+            + $"public void Add(int n) => _n += n; {Make} {Show("N")} }}", null),
+        ($"class T(int count) {{ readonly int _count = count; public int Count => _count; public int Shown => int.Min(_count, 999); "
+            + $"public static T Make() => new(5000); {Show("Count")} }}", null),
+        ($"class T {{ int _n; public int N => _n; public int Factor => F(_n); static int F(int n) => n == 0 ? 1 : 2 * F(n - 1) + 1; "
+            + $"public void Add(int n) => _n += n; {Make} {Show("Factor")} }}", null),
+        ($"class T {{ readonly System.Threading.Lock _gate = new(); public T() {{ }} public T(int n) => N = n; public int N; "
+            + $"public T Copy() => new(N); public static T Make() => new(3); {Show("N")} }}", null),
+        ($"class T {{ List<int> _all = []; public List<int> Last => _all.TakeLast(1).ToList(); public int Sum() => _all.Sum(); "
+            + $"public void Add(int n) => _all.Add(n); {Make} }}", "T.Last would come back"),
+        ($"class T {{ List<int> _a = []; public int Kg; public int Grams {{ get => Kg * 1000; set => Kg = value / 1000; }} "
+            + $"public int Sum() => _a.Sum(); public void Add(int n) => _a.Add(n); {Make} }}", "T.Sum of a copy"),
+        ($"class T {{ readonly System.Text.StringBuilder _t = new(); public string Text => _t.ToString(); "
+            + $"public void Add(int n) => _t.Append(n); {Make} }}", "T.Text would come back"),
+        ("class T { readonly System.Guid _id = System.Guid.NewGuid(); public string Code => _id.ToString(); "
+            + "public static T Make() => new(); }", "T.Code would come back"),
+        ("class T { public static readonly T Euro = new(2); readonly int _digits; "
+            + "T(int digits) => _digits = digits; public long Scale => 10L * _digits; public static T Make() => Euro; }",
+            "T.Scale would come back"),
     ];
 
     /// <summary>The build warns of a field, but the copy of this value is the same.</summary>
     private static readonly string[] Harmless =
     [
+        $"class T {{ List<int> _a = []; public IEnumerable<int> Odd => _a.Where(n => n % 2 == 1); public void Add(int n) => _a.Add(n); "
+            + $"{Make} {Show("Odd.Sum()")} }}",
+        $"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
+            + $"protected override int Sum() => _s; public void Add(int n) => _s += n; {Make} {Show("Total")} }}",
+        $"class T {{ public int N; bool _touched; [JsonIgnore] public bool IsDirty => _touched; "
+            + $"public void Add(int n) {{ N += n; _touched = true; }} {Make} {Show("N")} }}",
+        $"class T {{ List<int> _a = [], _b = [9]; public IEnumerable<int> Open => _a; public IList<int> Paid => _b.AsReadOnly(); "
+            + $"public void Add(int n) => _a.Add(n); {Make} {Show("Open.Sum() * Paid.Sum()")} }}",
+        $"class T {{ int _a, _b = 1; public int Net => _a; public int Tax => _b; public int Gross => _a + _b; "
+            + $"public void Add(int n) => _b += _a += n; {Make} {Show("Net * Gross")} }}",
+        $"class T {{ Dictionary<string, int> _a = []; public IReadOnlyDictionary<string, int> Sizes => _a; "
+            + $"public int Of(string key) => _a[key]; public void Add(int n) => _a[\"k\"] = n; {Make} {Show("Of(\"k\")")} }}",
+        $"class T {{ ImmutableList<int> _a = []; public IReadOnlyList<int> Items => _a; public void Add(int n) => _a = _a.Add(n); "
+            + $"{Make} {Show("Items.Sum()")} }}",
+        $"class T {{ List<int> _a = []; public List<int> Big => _a.FindAll(n => n != 3); public List<int> All => _a.ToList(); "
+            + $"public void Add(int n) => _a.Add(n); {Make} {Show("All.Sum()")} }}",
+        $"class T {{ bool _paid, _sent; public bool CanSend => _paid && !_sent; public bool IsPaid => _paid; public bool IsSent => _sent; "
+            + $"public void Add(int n) => _paid = _sent = true; {Make} {Show("IsPaid && IsSent")} }}",
+        $"class T {{ int? _set; public int N; public int Total => _set ?? N; public bool IsSet => _set is not null; "
+            + $"public void Add(int n) => N += n; {Make} {Show("IsSet")} }}",
         $"class T {{ int _calls; public int N; public int Twice => 2 * N; public void Add(int n) {{ N += n; _calls++; }} "
             + $"{Make} {Show("N")} }}",
         $"class T {{ readonly int[] _rates = [2, 3]; public int N; public int Tax => N * _rates[1]; public void Add(int n) => N += n; "
@@ -179,7 +202,7 @@ public sealed class HiddenFieldTests
     }
 
     [Fact]
-    public void ComputedProperty_ThatUsesNoDoubtfulField_MayHaveAnotherValueInTheCopy()
+    public void ComputedProperty_OfATypeWhoseFieldsAllComeBack_MayHaveAnotherValueInTheCopy()
     {
         var read = InterfaceFormat.OfClasses.ReadWaiting(JsonElement.Parse("""{"lines": [3], "age": 99}"""), typeof(Aging));
 
@@ -238,7 +261,7 @@ public sealed class HiddenFieldTests
     {
         private readonly List<int> _lines = [];
 
-        public int[] Lines => [.. _lines];
+        public IReadOnlyList<int> Lines => _lines.AsReadOnly();
 
         public int Age => GetType().Name.Length;
     }
