@@ -86,10 +86,13 @@ internal sealed class ExportCommand(Screen screen)
         }
     }
 
+    private async Task<int> WriteAsync(ParseResult result, string part, bool isCsv, CancellationToken cancellation) =>
+        (await ProgressBar.RunAsync(screen, progress => WriteAsync(result, part, isCsv, progress, cancellation))).Tell(screen);
+
     // The header of CSV needs the members of all rows, so these wait in a second file.
-    private async Task<int> WriteAsync(ParseResult result, string part, bool isCsv, CancellationToken cancellation)
+    private async Task<GatewayAnswer> WriteAsync(
+        ParseResult result, string part, bool isCsv, ProgressBar progress, CancellationToken cancellation)
     {
-        using var progress = new ProgressBar(screen);
         var file = result.GetRequiredValue(_file);
         await using var output = Create(part, file, FileOptions.None);
         await using var waiting = isCsv ? Create($"{part}.jsonl", file, FileOptions.DeleteOnClose) : null;
@@ -107,8 +110,7 @@ internal sealed class ExportCommand(Screen screen)
         }
 
         output.Flush(flushToDisk: true);
-        progress.Clear();
-        return answer.Tell(screen);
+        return answer;
     }
 
     // Without them, the file only has more marks than it needs.

@@ -22,8 +22,24 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
 
     public async Task<int> RunAsync(IEnumerable<FileRow> rows, CancellationToken cancellation)
     {
-        using var bar = new ProgressBar(screen);
         _progress.Save(progressPath);
+        if (await ProgressBar.RunAsync(screen, bar => StoreAllAsync(rows, bar, cancellation)) is var (failure, line))
+        {
+            failure.Tell(screen);
+            screen.Tell($"csmr: the import has stopped at line {line}. Run the command again to go on there.");
+            return ExitCode.Unknown;
+        }
+
+        screen.Print(
+            $"{_progress.Stored} {(_progress.Stored == 1 ? "row" : "rows")} imported{(_progress.Bad > 0 ? $", {_progress.Bad} not" : "")}");
+        File.Delete(progressPath);
+        return _progress.Bad == 0 ? ExitCode.Good : ExitCode.Bad;
+    }
+
+    /// <summary>Returns null, or the failure that stops the import, with the first line that is not stored.</summary>
+    private async Task<(GatewayAnswer Failure, long Line)?> StoreAllAsync(
+        IEnumerable<FileRow> rows, ProgressBar bar, CancellationToken cancellation)
+    {
         using var batches = Batch(rows, done: _progress.Stored + _progress.Bad).GetEnumerator();
         for (var hasNext = batches.MoveNext(); hasNext;)
         {
@@ -35,20 +51,13 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
             hasNext = await reading;
             if (failure is not null)
             {
-                bar.Clear();
-                failure.Tell(screen);
-                screen.Tell($"csmr: the import has stopped at line {batch[0].Line}. Run the command again to go on there.");
-                return ExitCode.Unknown;
+                return (failure, batch[0].Line);
             }
 
             bar.Show(_progress.Stored + _progress.Bad, part);
         }
 
-        bar.Clear();
-        screen.Print(
-            $"{_progress.Stored} {(_progress.Stored == 1 ? "row" : "rows")} imported{(_progress.Bad > 0 ? $", {_progress.Bad} not" : "")}");
-        File.Delete(progressPath);
-        return _progress.Bad == 0 ? ExitCode.Good : ExitCode.Bad;
+        return null;
     }
 
     private static IEnumerable<List<FileRow>> Batch(IEnumerable<FileRow> rows, long done)
@@ -82,8 +91,7 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         // The cluster has executed this request, but a new build makes other states of its rows. So it cannot give that answer again.
         for (var again = 1; answer.Status == HttpStatusCode.UnprocessableEntity && good.Count > 0 && again <= BuildsMax; again++)
         {
-            bar.Clear();
-            screen.Tell($"{file.Path}:{good[0].Line}: the rows up to line {good[^1].Line} were sent before the class has changed. "
+            bar.Tell($"{file.Path}:{good[0].Line}: the rows up to line {good[^1].Line} were sent before the class has changed. "
                 + "Those whose keys exist stay as they are, and count as imported.");
             (answer, result) = await SendAsync(good, $"{_progress.NextKey}-{again}", replaces: false, cancellation);
             result = result is null ? null : new ImportAnswer([.. result.Bad.Where(static one => one.Reason != BadRow.Exists)]);
@@ -98,8 +106,7 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         FileRow[] bad = [.. batch.Except(good).Concat(refused).OrderBy(static row => row.Line)];
         foreach (var row in bad)
         {
-            bar.Clear();
-            screen.Tell($"{file.Path}:{row.Line}: {row.Problem}");
+            bar.Tell($"{file.Path}:{row.Line}: {row.Problem}");
         }
 
         Advance(_progress with { Stored = _progress.Stored + batch.Count - bad.Length, Bad = _progress.Bad + bad.Length });

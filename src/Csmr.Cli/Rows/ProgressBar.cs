@@ -1,16 +1,28 @@
 using System.Diagnostics;
 using System.Globalization;
+using Csmr.Composition.Findings;
+using Spectre.Console;
 
 namespace Csmr.Cli.Rows;
 
-/// <summary>Shows the progress in one line of a terminal. A log gets a line every ten seconds.</summary>
-internal sealed class ProgressBar(Screen screen) : IDisposable
+/// <summary>Shows the progress as a bar in a terminal. A log gets a line every ten seconds.</summary>
+internal sealed class ProgressBar(Screen screen, IAnsiConsole? terminal = null, ProgressTask? bar = null)
 {
-    private const int Width = 30;
-
     private readonly Stopwatch _sinceShown = Stopwatch.StartNew();
-    private readonly TimeSpan _pause = TimeSpan.FromSeconds(screen.CanAsk ? 0.2 : 10);
-    private int _shownChars;
+    private readonly TimeSpan _pause = TimeSpan.FromSeconds(bar is null ? 10 : 0.1);
+
+    /// <summary>Shows the bar until the work has ended.</summary>
+    public static Task<T> RunAsync<T>(Screen screen, Func<ProgressBar, Task<T>> work)
+    {
+        if (!screen.CanAsk)
+        {
+            return work(new ProgressBar(screen));
+        }
+
+        var terminal = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(screen.Error) });
+        return terminal.Progress().AutoClear(true).Columns(new ProgressBarColumn(), new TaskDescriptionColumn())
+            .StartAsync(shown => work(new ProgressBar(screen, terminal, shown.AddTask("0 rows", maxValue: 1))));
+    }
 
     /// <summary>Takes the number of rows, and the part of the work that is done if that is known.</summary>
     public void Show(long rows, double? part)
@@ -21,22 +33,27 @@ internal sealed class ProgressBar(Screen screen) : IDisposable
         }
 
         _sinceShown.Restart();
-        var done = Math.Clamp(part ?? 0, 0, 1);
-        var bar = part is null ? "" : $"[{new string('#', (int)(done * Width)),-Width}] {(int)(done * 100),3} %  ";
-        var line = string.Create(CultureInfo.InvariantCulture, $"{bar}{rows:N0} rows");
-        screen.Error.Write(screen.CanAsk ? $"\r{line}" : $"{line}\n");
-        _shownChars = screen.CanAsk ? line.Length : 0;
-    }
-
-    /// <summary>Makes room for a line of text.</summary>
-    public void Clear()
-    {
-        if (_shownChars > 0)
+        var line = string.Create(CultureInfo.InvariantCulture, $"{part:P0} {rows:N0} rows").TrimStart();
+        if (bar is null)
         {
-            screen.Error.Write($"\r{new string(' ', _shownChars)}\r");
-            _shownChars = 0;
+            screen.Tell(line);
+        }
+        else
+        {
+            bar.IsIndeterminate(part is null).Value(part ?? 0).Description(line);
         }
     }
 
-    public void Dispose() => Clear();
+    /// <summary>Writes a line above the bar.</summary>
+    public void Tell(string line)
+    {
+        if (terminal is null)
+        {
+            screen.Tell(line);
+        }
+        else
+        {
+            terminal.Write(new Text($"{VisibleText.Escape(line)}\n"));
+        }
+    }
 }
