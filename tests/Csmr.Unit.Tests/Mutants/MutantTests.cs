@@ -78,9 +78,12 @@ public sealed partial class MutantTests
             .. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1),
             .. project.GetName().Name is "Csmr.Workflows" or "Csmr.TaskHub" ? UsersOfWorkflows : [],
             typeof(MachineUnderTest).Assembly,
-            .. project == typeof(ReplicatedMachine).Assembly ? [typeof(SimulatedJournal).Assembly] : Array.Empty<Assembly>(),
+            .. IsBelowTestKit(project) ? [typeof(SimulatedJournal).Assembly] : Array.Empty<Assembly>(),
             typeof(MutantHunt).Assembly,
         ]);
+
+    private static bool IsBelowTestKit(Assembly project) =>
+        typeof(SimulatedJournal).Assembly.GetReferencedAssemblies().Any(used => used.Name == project.GetName().Name);
 
     private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Value.Run(mutant, context =>
     {
