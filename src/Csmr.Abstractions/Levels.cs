@@ -74,6 +74,9 @@ public static class Levels
     /// <summary>After a restore, versions, tokens and other numbers go on from the time in microseconds.</summary>
     public const int SkipsNumbers = 11;
 
+    /// <summary>The cut of a group with entities has the description of their class, and so have checkpoints and exports.</summary>
+    public const int DescribesClasses = 11;
+
     /// <summary>A lock refuses a claim with both <c>shared</c> and <c>places</c>. Before, it ignored the first.</summary>
     public const int IgnoresNoArguments = 11;
 }

@@ -11,4 +11,7 @@ public sealed class MigrationAttribute(int number) : Attribute
 {
     /// <summary>Its place among the migrations of its class.</summary>
     public int Number { get; } = number;
+
+    /// <summary>Whether its code is deleted. The build then refuses data that still need it, such as an old checkpoint.</summary>
+    public bool IsRetired { get; set; }
 }

@@ -3,13 +3,27 @@ namespace Csmr.Machines;
 /// <summary>The type of a machine that can tell whether the data of an earlier build fit it.</summary>
 public interface IComparedBuild
 {
-    /// <summary>Returns null if they fit. Only a leader asks, so the answer is no replicated state.</summary>
-    /// <param name="earlier">The same machine in the earlier build.</param>
+    /// <summary>Begins a comparison. No replica asks while it executes, so the answers are no replicated state.</summary>
+    /// <param name="running">The same machine in the build that has the data; null if these come from a checkpoint.</param>
     /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
-    BuildMisfit? FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows);
+    IDataGate OpenGate(IStateMachineType? running, bool isCalledByWorkflows);
 
     /// <summary>Whether it has a new migration, and fits all data of the earlier build. A group cannot go back from it.</summary>
     bool MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows);
+}
+
+/// <summary>G14: tells whether stored data mean the same in a build. One thread at a time uses it.</summary>
+public interface IDataGate
+{
+    /// <summary>A change that spoils data whatever they are; null if there is none so far.</summary>
+    BuildMisfit? Misfit { get; }
+
+    /// <summary>Whether the answer also depends on the stored items.</summary>
+    bool NeedsItems { get; }
+
+    /// <summary>Takes the next item of a cut, and removes the description of its build from it.</summary>
+    /// <returns>Sentences with the advice; null if the item fits.</returns>
+    string? Find(ref StateItem item);
 }
 
 /// <summary>A change that would spoil stored or waiting data.</summary>

@@ -37,7 +37,7 @@ internal static class CheckCommand
 
             if (exitCode == ExitCode.Good && result.GetValue(earlier) is { } build)
             {
-                exitCode = EarlierBuild.Check(screen, compiled.Plan!, build);
+                exitCode = EarlierBuild.Check(screen, compiled.Plan!, build, hasData: result.GetValue(against) is not null);
             }
 
             return exitCode == ExitCode.Good && result.GetValue(against) is { } checkpoint

@@ -15,7 +15,8 @@ internal static class EarlierBuild
         HelpName = "FILE",
     };
 
-    public static int Check(Screen screen, Plan plan, string file)
+    /// <summary>Compares the builds. With <paramref name="hasData"/>, it leaves to the checkpoint what depends on the states.</summary>
+    public static int Check(Screen screen, Plan plan, string file, bool hasData)
     {
         EntityType[] earlier;
         try
@@ -44,14 +45,23 @@ internal static class EarlierBuild
         }
 
         var misfits = pairs
-            .Select(pair => (pair.Next.Definition.Name, Flaw: pair.Next.FindMisfit(pair.Earlier, IsCalledByWorkflows(plan, pair.Next))))
+            .Select(pair => (pair.Next.Definition.Name, Flaw: Compare(pair.Earlier, pair.Next)))
             .Where(static found => found.Flaw is not null)
             .ToList();
-        misfits.ForEach(found => screen.Tell($"{found.Name}: {found.Flaw}"));
+
+        // Each group that runs an operation finds a change of it.
+        foreach (var same in misfits.GroupBy(static found => found.Flaw, static found => found.Name))
+        {
+            screen.Tell($"{string.Join(", ", same)}: {same.Key}");
+        }
+
         screen.Tell(misfits.Count == 0
             ? $"{file}: this build keeps the stored names and types of its entities"
             : $"{file}: the check has failed. The groups of {misfits.Count} of {pairs.Length} entities would refuse this build");
         return misfits.Count == 0 ? ExitCode.Good : ExitCode.Bad;
+
+        string? Compare(EntityType was, EntityType next) =>
+            next.FindMisfit(was, IsCalledByWorkflows(plan, next)) ?? (hasData ? null : next.FindDoubt(was));
     }
 
     private static bool IsCalledByWorkflows(Plan plan, EntityType entity) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Csmr.Composition.Plans;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
@@ -7,7 +8,7 @@ using Csmr.UserCode.Entities;
 
 namespace Csmr.Cli.Commands;
 
-/// <summary>Finds the entities of a checkpoint that the manifest's build cannot read.</summary>
+/// <summary>Finds the entities of a checkpoint that a restore would refuse, or that the manifest's build cannot read.</summary>
 internal static class StoredEntities
 {
     private const int ShownMax = 20;
@@ -21,11 +22,14 @@ internal static class StoredEntities
     public static int Check(Screen screen, Plan plan, string checkpoint)
     {
         var (seen, unreadable, lost) = (0L, 0L, new HashSet<string>());
+        var gates = new Dictionary<string, IDataGate>();
+        var told = new HashSet<string>();
         try
         {
             foreach (var (group, part) in CheckpointFile.Read(checkpoint))
             {
-                var machine = plan.Groups.FirstOrDefault(one => one.Service == group.Service)?.Machine;
+                var target = plan.Groups.FirstOrDefault(one => one.Service == group.Service);
+                var machine = target?.Machine;
                 if (machine?.Definition.Name != group.Machine && lost.Add(group.Service))
                 {
                     screen.Tell($"{group.Service}: the manifest has no such service with the machine '{group.Machine}', "
@@ -37,12 +41,18 @@ internal static class StoredEntities
                     continue;
                 }
 
-                foreach (var (key, flaw) in entity.CheckItems(StateCut.ReadItems(part)))
+                if (!gates.TryGetValue(group.Service, out var gate))
                 {
-                    seen++;
-                    if (flaw is not null && ++unreadable <= ShownMax)
+                    gate = gates[group.Service] = entity.OpenGate(running: null, target!.IsCalledByWorkflows);
+                }
+
+                foreach (var (isEntity, flaw) in entity.CheckItems(gate, StateCut.ReadItems(part)))
+                {
+                    seen += isEntity ? 1 : 0;
+                    unreadable += isEntity && flaw is not null ? 1 : 0;
+                    if (flaw is not null && told.Count < ShownMax && told.Add($"{group.Service}, {flaw}"))
                     {
-                        screen.Tell($"{group.Service}, key '{key}': {flaw}");
+                        screen.Tell($"{group.Service}, {flaw}");
                     }
                 }
             }
@@ -53,6 +63,6 @@ internal static class StoredEntities
         }
 
         screen.Tell($"{checkpoint}: this build can read {seen - unreadable} of {seen} entities");
-        return unreadable + lost.Count == 0 ? ExitCode.Good : ExitCode.Bad;
+        return told.Count + lost.Count == 0 ? ExitCode.Good : ExitCode.Bad;
     }
 }

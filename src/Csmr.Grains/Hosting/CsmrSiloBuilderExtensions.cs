@@ -14,6 +14,7 @@ using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Replicas;
+using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Routing;
@@ -206,6 +207,7 @@ public static class CsmrSiloBuilderExtensions
     private static void AddCopiesOfData(IServiceCollection services)
     {
         services.TryAddSingleton<CheckpointService>();
+        services.TryAddSingleton<IStateScan, StateScan>();
         services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
         services.TryAddSingleton<ICheckpointGrain, CheckpointGrain>();
         services.TryAddSingleton<IClusterCheckpoints, ClusterCheckpoints>();

@@ -1,4 +1,5 @@
 using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Silos;
 
 namespace Csmr.Grains.Replicas;
@@ -14,5 +15,6 @@ internal sealed record ReplicaServices(
     GroupClient Groups,
     AgreedLevels Levels,
     IMessageCalls Messages,
+    IStateScan Scan,
     IGrainFactory Grains,
     TimeProvider Clock);

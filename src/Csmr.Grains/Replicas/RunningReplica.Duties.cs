@@ -30,7 +30,10 @@ internal sealed partial class RunningReplica
             Raiser = new LevelRaiser(Node, _group, services.Levels, _pending, Step, Now, _execution, runner),
             Switcher = builds is null
                 ? null
-                : new BuildSwitcher(Node, _group, builds, _execution, _local, _reports, groups, services.Grains, runner, _clock),
+                : new BuildSwitcher(Node, _group, builds, _execution, _local, _reports, groups, services.Grains, runner, _clock)
+                {
+                    Fit = new BuildFit(_group, services.Scan),
+                },
         };
 
         Task<GroupResult> SendAsync(Command due, TimeSpan kept, TimeSpan limit) =>

@@ -1,3 +1,4 @@
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -31,9 +32,12 @@ public sealed class StateCut
         Parts.Concat(KnownRequests.Pack(Requests).SelectMany(static (part, at) => at == 0 ? [[], part] : new[] { part }));
 
     /// <summary>Cuts the state of a group: first that of its machine, then the received keys. A part with the original group's name comes before the keys of each group.</summary>
-    internal static StateCut Make(string id, Slot slot, IStateMachine machine, KeyLocations locations, IEnumerable<KnownRequests> requests)
+    internal static StateCut Make(
+        string id, Slot slot, int level, IStateMachine machine, KeyLocations locations, IEnumerable<KnownRequests> requests)
     {
-        var own = ListParts(machine);
+        var own = level >= Levels.DescribesClasses && machine is IHeirStateMachine heir
+            ? Pack(heir.CaptureDescribedItems(), isDescribed: true)
+            : ListParts(machine);
         var received = machine is IItemizedStateMachine ? Pack(locations.CaptureReceivedItems()) : [];
         return new StateCut(id, slot, own.Concat(received), requests);
     }
@@ -106,13 +110,14 @@ public sealed class StateCut
         }
     }
 
-    private static IEnumerable<byte[]> Pack(IEnumerable<StateItem> items)
+    // A reader may go on at another replica, whose release may write a longer description. So that one ends its part.
+    private static IEnumerable<byte[]> Pack(IEnumerable<StateItem> items, bool isDescribed = false)
     {
         var writer = new WireWriter(PartBytes + 1024);
         foreach (var item in items)
         {
             Write(writer, item);
-            if (writer.Length >= PartBytes)
+            if (writer.Length >= PartBytes || (isDescribed && item.Key is null))
             {
                 yield return writer.ToArray();
                 writer.Clear();

@@ -106,11 +106,16 @@ internal sealed class StateTransfer(MachineFactory factory)
                     TransferOperations.KeysMoved, $"Keys of this group live in {string.Join(", ", locations.ReceivingGroups)}: what is restored would not take their place. Move them back first (docs/moves.md).");
             case TransferOperations.Stage when invocation[1] is { IsNull: false } version && version.AsLong() > factory.Version:
                 return Outcome.Refused("restore.newer", $"The state was written by version {version.AsLong()} of the machine, and this group is at {factory.Version}. Finish the upgrade first (csmr upgrade finish).");
+            case TransferOperations.Stage
+                when invocation[2] is { IsNull: false } build && factory.Build is { } own && own != build.AsString():
+                return Outcome.Refused(
+                    "restore.other-build",
+                    $"It runs build {own}, and this server has build {build.AsString()}. Finish or undo the rollout first (csmr groups).");
             case TransferOperations.Stage:
                 _staged = new StagedState(id, ParseVersion(invocation[1]), factory);
                 return Outcome.Done();
             case BuildSwitch.Operation:
-                return BuildSwitch.Execute(invocation, factory, ref machine, locations, _staged);
+                return SwitchBuild(invocation, ref machine, locations);
             case TransferOperations.Load:
                 return Load(id, invocation[1].AsLong(), invocation[2].AsJson());
             case TransferOperations.Ready:
@@ -151,10 +156,23 @@ internal sealed class StateTransfer(MachineFactory factory)
     private bool IsUsed(IStateMachine machine, KeyLocations locations) =>
         Identity is not null || !locations.IsEmpty || !StateCut.AreEqual(machine, factory.Create());
 
+    // G14: a staged state was compared with the build that the group leaves.
+    private Outcome SwitchBuild(Invocation invocation, ref IStateMachine machine, KeyLocations locations)
+    {
+        var left = factory.Build;
+        var outcome = BuildSwitch.Execute(invocation, factory, ref machine, locations, _staged);
+        if (factory.Level >= Levels.DescribesClasses && left is not null && left != factory.Build && factory.Definition.IsEntity)
+        {
+            _staged = null;
+        }
+
+        return outcome;
+    }
+
     private Outcome Cut(string id, Slot slot, IStateMachine machine, KeyLocations locations)
     {
         var hasRequests = factory.Level >= Levels.KeepsKeys;
-        Cuts.Add(StateCut.Make(id, slot, machine, locations, hasRequests ? CaptureRequests() : []));
+        Cuts.Add(StateCut.Make(id, slot, factory.Level, machine, locations, hasRequests ? CaptureRequests() : []));
         var ranges = locations.All.SelectMany(static place => new[] { Value.Of(place.OriginalGroup.Name), place.Range.ToValue() });
         Value[] last = hasRequests ? [Value.Of(factory.Version), Value.Of(true)]
             : factory.Level >= Replay.StagesVersions ? [Value.Of(factory.Version)]

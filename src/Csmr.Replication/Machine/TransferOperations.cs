@@ -89,7 +89,15 @@ public static class TransferOperations
     internal static MachineDefinition Definition { get; } = new("$group", "What every group can do.",
     [
         Of(Cut, Id),
-        Of(Stage, Id, new ParameterDefinition("version", ValueType.Long, "The version of the machine that has written the state.") { IsOptional = true, Since = Replay.StagesVersions }),
+        Of(
+            Stage,
+            Id,
+            new("version", ValueType.Long, "The version of the machine that has written the state.")
+            {
+                IsOptional = true,
+                Since = Replay.StagesVersions,
+            },
+            new("build", ValueType.String, "The build that the state fits.") { IsOptional = true, Since = Levels.DescribesClasses }),
         Of(Load, Id, new ParameterDefinition("part", ValueType.Long, "Its number, from 0."), new ParameterDefinition("bytes", ValueType.Json, "The part; the bytes are no JSON.")),
         Of(Ready, Id, new ParameterDefinition("parts", ValueType.Long, "How many there are."), Identity),
         Of(Commit, Id, Identity),

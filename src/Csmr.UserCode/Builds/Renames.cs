@@ -26,7 +26,11 @@ internal static class Renames
     }
 
     /// <summary>Compares a build with a state that another one has written; null if nothing looks renamed.</summary>
-    public static string? Find(JsonElement stored, Type declared, StoredTypes types)
+    /// <param name="stored">The state, or a value in it.</param>
+    /// <param name="declared">Its type in this build.</param>
+    /// <param name="types">The types of this build.</param>
+    /// <param name="taken">The members of this object that migrations take.</param>
+    public static string? Find(JsonElement stored, Type declared, StoredTypes types, IReadOnlySet<string>? taken = null)
     {
         var type = types.Of(declared);
         if (type.Items is { } items && stored.ValueKind is JsonValueKind.Array or JsonValueKind.Object)
@@ -38,11 +42,11 @@ internal static class Renames
         }
 
         return type.Json.Kind == JsonTypeInfoKind.Object && stored.ValueKind == JsonValueKind.Object
-            ? FindInObject(stored, type, types)
+            ? FindInObject(stored, type, types, taken ?? new HashSet<string>())
             : null;
     }
 
-    private static string? FindInObject(JsonElement stored, StoredType type, StoredTypes types)
+    private static string? FindInObject(JsonElement stored, StoredType type, StoredTypes types, IReadOnlySet<string> taken)
     {
         var mark = type.Json.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         if (mark is not null && stored.TryGetProperty(mark, out var name))
@@ -52,19 +56,19 @@ internal static class Renames
         }
 
         var known = type.Members.Select(static member => member.Name).Concat(StoredNames.FindRemoved(type.Type)).Append(mark);
-        var lost = stored.EnumerateObject().Select(static member => member.Name).Except(known).FirstOrDefault();
+        var lost = stored.EnumerateObject().Select(static member => member.Name).Except(known.Concat(taken)).FirstOrDefault();
         if (lost is not null && Array.Find(type.Members, member => !stored.TryGetProperty(member.Name, out _)) is { } gained)
         {
             return Describe(ValueLoss.Name(type.Type), lost, ValueLoss.Name(type.Type), gained.Name, StoredNames.KeepField);
         }
 
         return type.Members
-            .Where(static member => !member.HasConverter)
+            .Where(member => !member.HasConverter && !taken.Contains(member.Name))
             .Select(member => stored.TryGetProperty(member.Name, out var value) ? Find(value, member.Field.FieldType, types) : null)
             .FirstOrDefault(static found => found is not null);
     }
 
-    private static string Describe(string losing, string lost, string gaining, string gained, string keep) =>
+    public static string Describe(string losing, string lost, string gaining, string gained, string keep) =>
         $"'{lost}' is gone from {losing}, and '{gained}' is new{(gaining == losing ? "" : $" in {gaining}")}, "
         + $"so stored data would not reach it. For a rename, {keep.Replace("{0}", lost, StringComparison.Ordinal)}. "
         + "To move the data, keep both, and let a method copy them. "

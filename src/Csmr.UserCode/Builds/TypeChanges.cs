@@ -1,17 +1,14 @@
-using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Csmr.Comparing;
-using Csmr.Entities;
-using Csmr.UserCode.Json;
+using Csmr.UserCode.Shapes;
 
 namespace Csmr.UserCode.Builds;
 
 /// <summary>How the reader of a value treats its members.</summary>
 internal enum StoredForm
 {
-    /// <summary>It keeps unknown ones, and fills new ones. <see cref="Renames"/> compares their names.</summary>
+    /// <summary>It keeps unknown ones, and fills new ones.</summary>
     State,
 
     /// <summary>The argument of a later call or a message. It refuses an unknown one, and a missing one without a default.</summary>
@@ -21,53 +18,36 @@ internal enum StoredForm
     Payload,
 }
 
-/// <summary>A member or parameter that holds a value.</summary>
-/// <param name="Name">Its stored name.</param>
-/// <param name="Owner">What has it, for people.</param>
-/// <param name="Confirming">The class whose attributes can confirm a change.</param>
-internal sealed record StoredPlace(string Name, string Owner, Type Confirming)
-{
-    /// <summary>That class in the earlier build. A confirmation that it has was meant for an earlier change.</summary>
-    public Type? ConfirmedBefore { get; init; }
-
-    public bool IsRetyped => CountRetypes(Confirming) > CountRetypes(ConfirmedBefore);
-
-    public bool IsRemoved => StoredNames.FindRemoved(Confirming).Contains(Name);
-
-    public string DescribeLoss(string advice) => $"'{Name}' is gone from {Owner}, but stored or waiting data may have it. {advice} "
-        + $"If none has, put [RemovedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.";
-
-    public string? DescribeRetype(string change) => IsRetyped ? null
-        : $"'{Name}' of {Owner} {change}, so stored or waiting values may not fit. Keep its type, or add a member with another name. "
-            + (CountRetypes(ConfirmedBefore) > 0
-                ? $"If all values fit, name it once more in [RetypedMembers] at {ValueLoss.Name(Confirming)}."
-                : $"If all values fit, put [RetypedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.");
-
-    private int CountRetypes(Type? owner) =>
-        owner?.GetCustomAttributes<RetypedMembersAttribute>().SelectMany(static one => one.Names).Count(name => name == Name) ?? 0;
-}
-
 /// <summary>G7: finds a change of a type after which an old value is unreadable, or means something else.</summary>
-/// <param name="earlier">Describes the types of the earlier build.</param>
-/// <param name="next">Describes those of the next one.</param>
 /// <param name="form">How the values are read.</param>
-internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerOptions next, StoredForm form)
+internal sealed class TypeChanges(StoredForm form)
 {
-    // A generic type may have a property of an ever longer type.
-    private const int PairsMax = 2000;
-
-    private readonly HashSet<(Type Was, Type Now)> _seen = [];
-    private readonly List<(JsonPropertyInfo Member, StoredPlace Place)> _lost = [];
-    private readonly List<JsonPropertyInfo> _gained = [];
-
-    /// <summary>Finds the field or property of a member.</summary>
-    public Func<JsonPropertyInfo, ICustomAttributeProvider?> FindDeclaration { get; init; } = static member => member.AttributeProvider;
+    private readonly HashSet<(TypeShape Was, TypeShape Now)> _seen = [];
+    private readonly List<(MemberShape Member, StoredPlace Place)> _lost = [];
+    private readonly List<MemberShape> _gained = [];
 
     /// <summary>Whether a migration takes the member of a class of the earlier build.</summary>
-    public Func<Type, string, bool> IsMigrated { get; init; } = static (_, _) => false;
+    public Func<TypeShape, string, bool> IsMigrated { get; init; } = static (_, _) => false;
+
+    /// <summary>Whether any comparison has met a new member. Only the stored values tell if they have one of its name.</summary>
+    public bool HasNewMember { get; private set; }
+
+    /// <summary>The first member with another initial value that any comparison has met.</summary>
+    public string? OtherInitial { get; private set; }
+
+    /// <summary>Returns the rest of "'x' of Y", if a tuple has another order or an argument has a new rule.</summary>
+    public static string? FindInDeclaration(MemberShape was, MemberShape now) => FindMovedItem(was.Items, now.Items)
+        ?? now.Rules?.Where(rule => was.Rules?.Any(known => known.Implies(rule)) != true)
+            .Select(static rule => $"has a new or narrower [{rule.Name}]").FirstOrDefault();
+
+    /// <summary>Only the positions of a tuple's items are stored.</summary>
+    public static string? FindMovedItem(string?[]? was, string?[]? now) => (was ?? []).Index()
+        .Where(item => item.Item is not null && now?.Contains(item.Item) == true && now.ElementAtOrDefault(item.Index) != item.Item)
+        .Select(static item => $"has the item '{item.Item}' at another position of its tuple")
+        .FirstOrDefault();
 
     /// <summary>Returns sentences with the advice; null if each old value means the same.</summary>
-    public string? Compare(Type was, Type now, StoredPlace place)
+    public string? Compare(TypeShape was, TypeShape now, StoredPlace place)
     {
         _seen.Clear();
         _lost.Clear();
@@ -75,162 +55,168 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         return Find(was, now, place) ?? FindMoved();
     }
 
-    // A member may have gone into a nested object, or out of one.
-    private string? FindMoved() => (
-        from lost in _lost
-        from gained in _gained
-        where lost.Member.DeclaringType.Name != gained.DeclaringType.Name
-        where lost.Member.Name == gained.Name || Name(lost.Member.PropertyType) == Name(gained.PropertyType)
-            || WiderTypes.Holds(DeclaredTypes.Plain(gained.PropertyType), DeclaredTypes.Plain(lost.Member.PropertyType))
-        select lost.Place.DescribeLoss(
-            $"If it is '{gained.Name}' of {ValueLoss.Name(gained.DeclaringType)} now, keep both, and let your code copy it.")).FirstOrDefault();
-
-    private string? Find(Type wasDeclared, Type nowDeclared, StoredPlace place)
+    private static bool Fits(TypeShape was, TypeShape now) => was.Kind switch
     {
-        var was = earlier.GetTypeInfo(DeclaredTypes.Plain(wasDeclared));
-        var now = next.GetTypeInfo(DeclaredTypes.Plain(nowDeclared));
-        if (now.Type == typeof(JsonElement))
+        JsonTypeInfoKind.None => FitsAsValue(was, now),
+
+        // A set would drop an item that a list has twice, and a sorted collection would give them another order.
+        JsonTypeInfoKind.Enumerable =>
+            !now.Is(TypeTraits.Set) || (was.Is(TypeTraits.Set) && (was.Is(TypeTraits.Sorted) || !now.Is(TypeTraits.Sorted))),
+        JsonTypeInfoKind.Object => !now.Is(TypeTraits.Abstract) || was.Is(TypeTraits.Abstract),
+        _ => true,
+    };
+
+    // Only its name and its fields tell of a type with a converter of its own.
+    private static bool FitsAsValue(TypeShape was, TypeShape now) => (was.Choices, now.Choices) switch
+    {
+        (not null, not null) => !was.Is(TypeTraits.Flags) || now.Is(TypeTraits.Flags),
+        (null, null) => (was.Confirmed.Class == now.Confirmed.Class && HoldsItsId(was, now)) || WiderTypes.Holds(now, was),
+        _ => false,
+    };
+
+    private static bool HoldsItsId(TypeShape was, TypeShape now) => was.Id is null || now.Id is null || FitsAsValue(was.Id, now.Id);
+
+    /// <summary>Compares two builds of an enum by the JSON that each of its members gets, be that a name or a number.</summary>
+    private static string? FindInChoices(TypeShape was, TypeShape now, StoredPlace place)
+    {
+        if (was.Choices is not { } known || now.Choices is not { } kept)
         {
             return null;
         }
 
-        var losesNull = now.Type == nowDeclared && now.Type.IsValueType && !(was.Type == wasDeclared && was.Type.IsValueType);
+        var lost = known.Values.Except(kept.Values).Select(json => new StoredPlace(json, now.Confirmed.Class, now.Confirmed))
+            .FirstOrDefault(static one => !one.IsRemoved);
+
+        // A member that is still there, and whose earlier JSON now belongs to another one.
+        var moved = known.Where(one => kept.GetValueOrDefault(one.Key, one.Value) != one.Value && kept.ContainsValue(one.Value))
+            .Select(one => place.DescribeRetype($"has stored {one.Key} as {one.Value}, which now means another member"))
+            .FirstOrDefault();
+        return moved
+            ?? lost?.DescribeLoss($"For a rename, give the new member the stored name: [JsonStringEnumMemberName(\"{lost.Name}\")].");
+    }
+
+    // A member may have gone into a nested object, or out of one.
+    private string? FindMoved() => (
+        from lost in _lost
+        from gained in _gained
+        where lost.Member.Owner != gained.Owner
+        where lost.Member.Name == gained.Name || lost.Member.Type.Plain.Name == gained.Type.Plain.Name
+            || WiderTypes.Holds(gained.Type.Plain, lost.Member.Type.Plain)
+        select lost.Place.DescribeLoss(
+            $"If it is '{gained.Name}' of {gained.Owner.Split('`')[0]} now, keep both, and let your code copy it.")).FirstOrDefault();
+
+    private string? Find(TypeShape wasDeclared, TypeShape nowDeclared, StoredPlace place)
+    {
+        var was = wasDeclared.Plain;
+        var now = nowDeclared.Plain;
+        if (now is { Name: nameof(JsonElement) } && now.Is(TypeTraits.OfDotNet))
+        {
+            return null;
+        }
+
+        var losesNull = nowDeclared.Is(TypeTraits.Struct) && !wasDeclared.Is(TypeTraits.Struct);
         if (losesNull || was.Kind != now.Kind || !Fits(was, now))
         {
-            return place.DescribeRetype($"was {Name(wasDeclared)} and is {Name(nowDeclared)}");
+            return place.DescribeRetype($"was {wasDeclared.Name} and is {nowDeclared.Name}");
         }
 
-        return was.Kind switch
+        if (was.Kind == JsonTypeInfoKind.None)
         {
-            JsonTypeInfoKind.Object => _seen.Count < PairsMax && _seen.Add((was.Type, now.Type)) ? FindInObject(was, now, place) : null,
-            JsonTypeInfoKind.None => was.Type.IsEnum ? EnumChanges.Find(was, now, place) : null,
-            _ => FindInKeys(was, now, place) ?? Find(was.ElementType!, now.ElementType!, place),
-        };
+            return FindInChoices(was, now, place);
+        }
+
+        // A collection can be its own item.
+        return !_seen.Add((was, now)) ? null
+            : was.Kind == JsonTypeInfoKind.Object ? FindInObject(was, now, place)
+            : FindInItems(was, now, place);
     }
 
-    private static string Name(Type type) =>
-        Nullable.GetUnderlyingType(type) is { } plain ? $"{Name(plain)}?"
-        : type.IsGenericType ? $"{ValueLoss.Name(type)}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>"
-        : type.Name;
-
-    private static bool Fits(JsonTypeInfo was, JsonTypeInfo now) => was.Kind switch
+    private string? FindInItems(TypeShape was, TypeShape now, StoredPlace place)
     {
-        JsonTypeInfoKind.None => FitsAsValue(was.Type, now.Type),
-
-        // A set would drop an item that a list has twice, and a sorted collection would give them another order.
-        JsonTypeInfoKind.Enumerable => !IsSet(now.Type) || (IsSet(was.Type) && (IsSorted(was.Type) || !IsSorted(now.Type))),
-        JsonTypeInfoKind.Object => !now.Type.IsAbstract || was.Type.IsAbstract,
-        _ => true,
-    };
-
-    private static bool IsSet(Type collection) => ValueLoss.Name(collection).EndsWith("Set", StringComparison.Ordinal);
-
-    private static bool IsSorted(Type collection) => collection.Name.Contains("Sorted", StringComparison.Ordinal);
-
-    // Only its name and its fields tell of a type with a converter of its own.
-    private static bool FitsAsValue(Type was, Type now) => (was.IsEnum, now.IsEnum) switch
-    {
-        (true, true) => !was.IsDefined(typeof(FlagsAttribute)) || now.IsDefined(typeof(FlagsAttribute)),
-        (false, false) => (was.Name == now.Name && HoldsItsId(was, now)) || WiderTypes.Holds(now, was),
-        _ => false,
-    };
-
-    private static bool HoldsItsId(Type was, Type now) =>
-        TypedIds.FindField(was) is not { } known || TypedIds.FindField(now) is not { } id || FitsAsValue(known.FieldType, id.FieldType);
-
-    private static List<JsonPropertyInfo> ListMembers(JsonTypeInfo type) =>
-        type.Type.IsAbstract ? [] : [.. type.Properties.Where(static member => member is { Get: not null, IsExtensionData: false })];
-
-    private static bool IsComputed(JsonPropertyInfo member) => !TypeFields.MayBeKept(member);
-
-    // A typed id is written as the value in it.
-    private string? FindInKeys(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
-    {
-        return was.KeyType is null ? null : Find(GetWrittenKey(was), GetWrittenKey(now), place);
-
-        static Type GetWrittenKey(JsonTypeInfo map) =>
-            TypedIds.IsDictionaryWithIds(map.Type) ? TypedIds.FindField(map.KeyType!)!.FieldType : map.KeyType!;
+        var flaw = (was.Key is null ? null : Find(was.Key, now.Key!, place)) ?? Find(was.Item!, now.Item!, place);
+        _seen.Remove((was, now));
+        return flaw;
     }
 
-    private string? FindInObject(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
+    private string? FindInObject(TypeShape was, TypeShape now, StoredPlace place)
     {
-        var members = ListMembers(now);
-        var known = ListMembers(was).FindAll(member => !IsMigrated(was.Type, member.Name));
-        var gained = members.FindAll(member => !known.Exists(one => one.Name == member.Name) && !IsComputed(member));
+        var known = Array.FindAll(was.Members, member => !IsMigrated(was, member.Name));
+        var gained = Array.FindAll(now.Members, member => !Array.Exists(known, one => one.Name == member.Name) && !member.IsComputed);
         _gained.AddRange(gained);
-        var flaws = known.Select(member => members.Find(one => one.Name == member.Name) is { } kept
+        HasNewMember |= gained.Length > 0;
+
+        // A rollback gains the names whose removal the later build has confirmed.
+        var fresh = Array.FindAll(gained, member => form != StoredForm.State || !was.Confirmed.IsRemoved(member.Name));
+        var flaws = known.Select(member => now.Find(member.Name) is { } kept
             ? FindInMember(member, kept, At(member.Name))
-            : FindLost(member, gained, At(member.Name)));
-        return flaws.FirstOrDefault(static flaw => flaw is not null) ?? FindRequired(gained, now.Type) ?? FindInDerived(was, now, place);
+            : FindLost(member, fresh, At(member.Name)));
+        return flaws.FirstOrDefault(static flaw => flaw is not null) ?? FindRequired(gained, now) ?? FindInDerived(was, now, place);
 
         // An anonymous type can have no attribute.
-        StoredPlace At(string name) => now.Type.Name[0] == '<'
+        StoredPlace At(string name) => now.Is(TypeTraits.Anonymous)
             ? place with { Name = name }
-            : new(name, ValueLoss.Name(now.Type), now.Type) { ConfirmedBefore = was.Type };
+            : new(name, now.Confirmed.Class, now.Confirmed) { ConfirmedBefore = was.Confirmed };
     }
 
-    private string? FindInMember(JsonPropertyInfo was, JsonPropertyInfo now, StoredPlace place)
+    private string? FindInMember(MemberShape was, MemberShape now, StoredPlace place)
     {
-        if (was.CustomConverter is not null || now.CustomConverter is not null)
+        OtherInitial ??= InitialValues.FindChange(was, now, place.Owner);
+        if (was.Converter is not null || now.Converter is not null)
         {
-            var isSame = was.CustomConverter?.GetType().Name == now.CustomConverter?.GetType().Name
-                && Name(was.PropertyType) == Name(now.PropertyType);
-            return isSame ? EnumChanges.FindBehindConverter(was, now, place) : place.DescribeRetype("has another converter or type");
+            var isSame = was.Converter == now.Converter && was.Type.Name == now.Type.Name;
+            return isSame ? FindInChoices(was.Type, now.Type, place) : place.DescribeRetype("has another converter or type");
         }
 
-        var losesNull = form == StoredForm.Argument
-            ? was.IsGetNullable && !now.IsGetNullable
-            : !now.PropertyType.IsValueType && Declarations.LosesNull(FindDeclaration(was), FindDeclaration(now));
+        // Code without nullable annotations says nothing. But the reader of an argument refuses a null by its own annotation.
+        var wasNullable = form == StoredForm.Argument
+            ? was.Nullability != NullabilityState.NotNull
+            : was.Nullability == NullabilityState.Nullable;
+        var losesNull = wasNullable && now.Nullability == NullabilityState.NotNull && (form == StoredForm.Argument || !IsStruct(now));
         var change = losesNull ? "cannot be null any more"
-            : Declarations.FindMovedItem(FindDeclaration(was), FindDeclaration(now)) ?? FindNewRule(was, now);
-        if (change is not null && place.DescribeRetype(change) is { } flaw)
-        {
-            return flaw;
-        }
+            : form == StoredForm.Argument ? FindInDeclaration(was, now)
+            : FindMovedItem(was.Items, now.Items);
+        return place.DescribeRetype(change) ?? (form == StoredForm.Payload && now.IsComputed ? null : Find(was.Type, now.Type, place));
 
-        return form == StoredForm.Payload && IsComputed(now) ? null : Find(was.PropertyType, now.PropertyType, place);
+        static bool IsStruct(MemberShape member) => member.Type.Plain.Is(TypeTraits.Struct);
     }
 
-    private string? FindNewRule(JsonPropertyInfo was, JsonPropertyInfo now) => form == StoredForm.Argument
-        ? Declarations.FindNewRule(CallJson.FindAttributes<ValidationAttribute>(was), CallJson.FindAttributes<ValidationAttribute>(now))
-        : null;
-
-    private string? FindLost(JsonPropertyInfo lost, List<JsonPropertyInfo> gained, StoredPlace place)
+    private string? FindLost(MemberShape lost, MemberShape[] gained, StoredPlace place)
     {
-        if (!place.IsRemoved && !IsComputed(lost))
+        if (!place.IsRemoved && !lost.IsComputed)
         {
             _lost.Add((lost, place));
         }
 
-        var isHarmless = form == StoredForm.State || (form == StoredForm.Payload && (gained.Count == 0 || IsComputed(lost)));
-        return isHarmless || place.IsRemoved
-            ? null
+        if (place.IsRemoved || (form != StoredForm.Argument && (gained is [] || lost.IsComputed)))
+        {
+            return null;
+        }
+
+        return form == StoredForm.State
+            ? Renames.Describe(place.Owner, lost.Name, place.Owner, gained[0].Name, StoredNames.KeepField)
             : place.DescribeLoss($"For a rename, give the new member the stored name: [property: JsonPropertyName(\"{place.Name}\")].");
     }
 
-    private string? FindRequired(List<JsonPropertyInfo> gained, Type owner) => gained
-        .Where(member => member.IsRequired
-            && (form == StoredForm.Argument || (form == StoredForm.Payload && member.AssociatedParameter is not { IsNullable: true })))
-        .Where(member => owner.Name[0] != '<')
-        .Select(member => new StoredPlace(member.Name, ValueLoss.Name(owner), owner))
+    private string? FindRequired(MemberShape[] gained, TypeShape owner) => gained
+        .Where(member => member.IsRequired && !owner.Is(TypeTraits.Anonymous)
+            && (form == StoredForm.Argument || (form == StoredForm.Payload && member.Nullability == NullabilityState.NotNull)))
+        .Select(member => new StoredPlace(member.Name, owner.Confirmed.Class, owner.Confirmed))
         .Where(static place => !place.IsRetyped)
         .Select(static place => $"'{place.Name}' is new in {place.Owner}, and waiting data lack it. Give it a default.")
         .FirstOrDefault();
 
-    private string? FindInDerived(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
+    private string? FindInDerived(TypeShape was, TypeShape now, StoredPlace place)
     {
-        var (mark, nextMark) = (
-            was.PolymorphismOptions?.TypeDiscriminatorPropertyName, now.PolymorphismOptions?.TypeDiscriminatorPropertyName);
-        if (mark is not null && nextMark is not null && mark != nextMark && place.DescribeRetype($"had its class in '{mark}'") is { } moved)
+        if (was.Mark is { } mark && now.Mark is { } other && mark != other
+            && place.DescribeRetype($"had its class in '{mark}'") is { } moved)
         {
             return moved;
         }
 
-        foreach (var derived in was.PolymorphismOptions?.DerivedTypes ?? [])
+        foreach (var (name, derived) in was.Derived ?? [])
         {
-            var named = new StoredPlace($"{derived.TypeDiscriminator}", $"the derived classes of {ValueLoss.Name(now.Type)}", now.Type);
-            var kept = now.PolymorphismOptions?.DerivedTypes.FirstOrDefault(one => $"{one.TypeDiscriminator}" == named.Name).DerivedType;
-            var flaw = kept is not null ? Find(derived.DerivedType, kept, place)
+            var named = new StoredPlace(name, $"the derived classes of {now.Confirmed.Class}", now.Confirmed);
+            var flaw = now.Derived?.GetValueOrDefault(name) is { } kept ? Find(derived, kept, place)
                 : named.IsRemoved ? null
                 : named.DescribeLoss("Keep that name in [JsonDerivedType].");
             if (flaw is not null)

@@ -1,3 +1,5 @@
+using Csmr.UserCode.Shapes;
+
 namespace Csmr.UserCode.Builds;
 
 /// <summary>Knows which types of .NET read each stored value of another one, with the same meaning.</summary>
@@ -20,6 +22,10 @@ internal static class WiderTypes
         [typeof(DateTimeOffset)] = [typeof(DateTime)],
     };
 
-    public static bool Holds(Type wide, Type narrow) =>
-        wide == narrow || Array.Exists(Narrower.GetValueOrDefault(wide) ?? [], one => Holds(one, narrow));
+    public static bool Holds(TypeShape wide, TypeShape narrow) =>
+        wide.Is(TypeTraits.OfDotNet) && narrow.Is(TypeTraits.OfDotNet) && Holds(wide.Name, narrow.Name);
+
+    private static bool Holds(string wide, string narrow) =>
+        wide == narrow
+        || Narrower.Where(one => one.Key.Name == wide).SelectMany(static one => one.Value).Any(one => Holds(one.Name, narrow));
 }

@@ -11,6 +11,7 @@ using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Indexes;
 using Csmr.UserCode.Migrations;
+using Csmr.UserCode.Shapes;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.States;
 
@@ -202,6 +203,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public IEnumerable<StateItem> CaptureItems() => ListItems(_store.Copy(), "", null);
 
+    public IEnumerable<StateItem> CaptureDescribedItems() =>
+        CaptureItems().Select(item => item.Key is null ? DescribedItem.Make(item, type.DescriptionBytes) : item);
+
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => ListItems(_store, from, to);
 
     public void Take(StateItem item)
@@ -215,6 +219,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     // A new cluster has a still lower level in its first moments. It may be restored then.
     public void Take(StateItem item, int level)
     {
+        if (level >= Levels.DescribesClasses)
+        {
+            DescribedItem.TakeDescription(ref item);
+        }
+
         if (level == Replay.NamesBuilds)
         {
             _store.Take(item, knowsNotes: false);

@@ -18,6 +18,7 @@ using Csmr.UserCode.Messages;
 using Csmr.UserCode.Migrations;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.Rows;
+using Csmr.UserCode.Shapes;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -115,6 +116,12 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
 
     internal MigrationMethods Migrations { get; }
 
+    internal MigrationUse[] MigrationUses => field ??= MigrationUse.List(Code);
+
+    internal ClassDescription Description => field ??= new ClassDescriber(this).Describe();
+
+    internal byte[] DescriptionBytes => field ??= Description.Write();
+
     internal EntityRows Rows => field ??= new EntityRows(this);
 
     IEnumerable<RowColumn> IRowStore.Columns => Rows.Columns;
@@ -153,10 +160,18 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
         FindLostMigration([earlier.Migrations.Last])
         ?? (FindRename(earlier) is { } rename
                 ? BuildMisfit.NameMigration(rename)
-                : new BuildComparison(earlier, this).Find(isCalledByWorkflows)?.Text);
+                : OpenGate(earlier, isCalledByWorkflows).Misfit?.Text);
 
-    BuildMisfit? IComparedBuild.FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows) =>
-        earlier is EntityType entity ? new BuildComparison(entity, this).Find(isCalledByWorkflows) : null;
+    /// <summary>Tells of a change that fits only if each stored entity has a member; null if there is none.</summary>
+    public string? FindDoubt(EntityType earlier) =>
+        new BuildComparison(earlier.Description, this) is var both && both.Find(isCalledByWorkflows: false) is null
+        && both.OtherInitial is { } change
+            ? $"An entity may lack {change}. {InitialValues.Advice} To learn whether one lacks it, add --against with a new checkpoint."
+            : null;
+
+    /// <inheritdoc/>
+    public IDataGate OpenGate(IStateMachineType? running, bool isCalledByWorkflows) =>
+        running is EntityType entity ? new DataGate(this, isCalledByWorkflows, entity) : new DataGate(this, isCalledByWorkflows);
 
     bool IComparedBuild.MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows) =>
         earlier is EntityType entity && Migrations.Last > entity.Migrations.Last && FindMisfit(entity, isCalledByWorkflows) is null;
@@ -166,22 +181,18 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
         Rows.TryMakeUpdate(row, replaces, out update);
 
-    /// <summary>Tells for each stored entity why this build cannot read it or run its later calls; null if it can.</summary>
-    public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
+    /// <summary>Tells for each item why a gate refuses it, or why this build cannot read or migrate it; null if it fits.</summary>
+    public IEnumerable<(bool IsEntity, string? Flaw)> CheckItems(IDataGate gate, IEnumerable<StateItem> items) => items.Select(item =>
     {
-        var store = new EntityStore { States = { Revision = long.MaxValue } };
-        foreach (var item in items.Where(static item => item.Key is not null && !OutboxCodec.IsMessage(item)))
+        var refusal = gate.Find(ref item);
+        if (EntityRows.Read([item]).FirstOrDefault() is not { } row)
         {
-            store.Take(item);
-            var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>
-                FindMethod(call.Method, Replay.ExactValues) is not { } method
-                || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
-            var flaw = FindFlaw(item.Key!, store.Find(item.Key!)!.Value) ?? (
-                lost is null ? null : $"its later call of {lost.Method} fits no method");
-            store.Forget(item.Key!);
-            yield return (item.Key!, flaw);
+            return (false, refusal);
         }
-    }
+
+        var json = row.Migration > 0 ? StateMarks.Add(row.Json.Span, row.Migration.Value) : row.Json;
+        return (true, refusal ?? (FindFlaw(row.Key, new EntityBytes(json, row.Notes)) is { } flaw ? $"key '{row.Key}': {flaw}" : null));
+    });
 
     /// <summary>Says why a state cannot be read. The text is the same in each version of .NET.</summary>
     internal string Explain(JsonException flaw) => $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
@@ -249,7 +260,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
             }
 
             Exact.Read(stored!.Value, out _);
-            return Renames.Find(JsonElement.Parse(StateMarks.Remove(stored.Value.Json.Span)), Class, Exact.Types);
+            return null;
         }
         catch (JsonException flaw)
         {

@@ -1,7 +1,4 @@
-using System.Reflection;
-using Csmr.Comparing;
 using Csmr.States;
-using Csmr.UserCode.Checks;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Migrations;
@@ -12,19 +9,11 @@ namespace Csmr.UserCode.Migrations;
 /// </summary>
 internal sealed class MigrationLosses(EntityType type)
 {
-    private readonly StoredField[] _fields = [.. StoredField.List(type.Code.Written)];
-
-    private readonly Use[] _all =
-    [
-        .. MigrationMethods.List(type.Code.Written).OrderBy(static one => one.Number)
-            .Select(one => new Use(one, type.Code.Check.From(one.Method))),
-    ];
-
     /// <summary>Lists a sentence with its advice for each loss.</summary>
     public IEnumerable<string> List() =>
-        _all.SelectMany((one, at) => _fields.Select(field => Find(one, _all[..at], field))).OfType<string>();
+        type.MigrationUses.SelectMany((one, at) => one.Fields.Select(field => Find(one, type.MigrationUses[..at], field))).OfType<string>();
 
-    private static string? Find(Use later, Use[] earlier, StoredField field)
+    private static string? Find(MigrationUse later, MigrationUse[] earlier, StoredField field)
     {
         var title = later.Migration.Title;
         var member = field.WrittenName;
@@ -43,17 +32,5 @@ internal sealed class MigrationLosses(EntityType type)
             ? $"{title} overwrites {member}, which {lost.Migration.Title} sets. An old entity may lack the member for its parameter. "
                 + $"Keep the value then, as in '{member} = given ?? {member}'."
             : null;
-    }
-
-    private sealed record Use(MigrationMethod Migration, List<MethodFacts> Reached)
-    {
-        public bool Has(StoredField stored, params string[] codes) => Find(stored).Any(one => one.Is(codes));
-
-        public bool Touches(StoredField stored) => Find(stored).Any();
-
-        public bool MayChange(StoredField stored) => MigrationRules.MayChange(Reached, stored.Field);
-
-        private IEnumerable<Instruction> Find(StoredField stored) =>
-            Reached.SelectMany(static facts => facts.Code).Where(one => one.Operand is FieldInfo field && field == stored.Field);
     }
 }

@@ -18,6 +18,9 @@ internal sealed record MigrationMethod(int Number, MethodInfo Method)
 
     public IEnumerable<string> Taken => Parameters.Select(static one => one.Member).OfType<string>();
 
+    public bool IsRetired { get; } = Method.CustomAttributes.Where(static one => one.AttributeType.Name == "MigrationAttribute")
+        .SelectMany(static one => one.NamedArguments).Any(static one => one is { MemberName: "IsRetired", TypedValue.Value: true });
+
     public string Title => $"{Method.DeclaringType!.Name}.{Method.Name}";
 
     /// <summary>Returns the first argument of an attribute of entities. Clients do not refer to that package.</summary>
@@ -42,12 +45,14 @@ internal sealed class MigrationMethods
     private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly string _class;
+    private readonly int _lastRetired;
 
     public MigrationMethods(Type entity)
     {
         _class = entity.Name;
         All = [.. List(entity).OrderBy(static one => one.Number)];
         Last = All is [.., var last] ? last.Number : 0;
+        _lastRetired = Array.FindLast(All, static one => one.IsRetired)?.Number ?? 0;
     }
 
     /// <summary>Sorted by number.</summary>
@@ -74,6 +79,7 @@ internal sealed class MigrationMethods
     public string? FindGap(int passed) =>
         passed > Last ? $"has passed migration {passed}, which this build of {_class} lacks"
         : passed < Last && passed + 1 < All[0].Number ? $"needs migration {passed + 1}, which this build of {_class} lacks"
+        : passed < _lastRetired ? $"needs migration {_lastRetired}, which this build of {_class} has retired"
         : null;
 
     /// <summary>Divides a stored state between the class and the parameters of its open migrations.</summary>

@@ -206,9 +206,9 @@ public sealed class MisfitTests
     [Fact]
     public void Receiver_OfARenamedMessage_RefusesItForItsSenders()
     {
-        IComparedBuild next = Read(Load(First.Replace("Hear", "Listen", StringComparison.Ordinal)), "Hall");
+        var next = Read(Load(First.Replace("Hear", "Listen", StringComparison.Ordinal)), "Hall");
 
-        Assert.True(next.FindMisfit(Read(Earlier, "Hall"), isCalledByWorkflows: false)!.IsOfOtherGroups);
+        Assert.True(next.OpenGate(Read(Earlier, "Hall"), isCalledByWorkflows: false).Misfit!.IsOfOtherGroups);
     }
 
     [Fact]

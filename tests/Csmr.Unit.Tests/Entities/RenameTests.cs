@@ -54,10 +54,10 @@ public sealed class RenameTests
     public void Build_WithAnotherName_IsFoundByTheEarlierBuild_AndByItsData(string name, string other, string? expected, bool isInData)
     {
         var next = Load(First.Replace(name, other, StringComparison.Ordinal));
-        var flaw = Assert.Single(next.CheckItems(Fill().CaptureItems())).Flaw;
+        var flaw = FindInData(next);
 
         Assert.Equal(expected, next.FindRename(Earlier) is { } found ? found[..Math.Min(found.Length, expected?.Length ?? 999)] : null);
-        Assert.Equal(isInData ? next.FindRename(Earlier) : null, flaw);
+        Assert.Equal(isInData ? $"key 'k': {next.FindRename(Earlier)}" : null, flaw);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class RenameTests
         var next = Load(First.Replace("_total", "_sum", StringComparison.Ordinal)
             .Replace("/*attribute*/", "[RemovedMembers(\"total\")]", StringComparison.Ordinal));
 
-        Assert.Null(next.FindRename(Earlier) ?? Earlier.FindRename(next) ?? Assert.Single(next.CheckItems(Fill().CaptureItems())).Flaw);
+        Assert.Null(next.FindRename(Earlier) ?? Earlier.FindRename(next) ?? FindInData(next));
     }
 
     [Theory]
@@ -96,6 +96,10 @@ public sealed class RenameTests
         Assert.Equal(code, switched.IsDone ? null : switched.Code);
         Assert.Equal(total, Execute(PackAdd("1")).Fields[0].ToString());
     }
+
+    // These items have no description, like those of an earlier release.
+    private static string? FindInData(EntityType next) => Assert.Single(
+        next.CheckItems(next.OpenGate(running: null, isCalledByWorkflows: false), Fill().CaptureItems()), static one => one.IsEntity).Flaw;
 
     private static byte[] PackAdd(string price)
     {

@@ -48,8 +48,7 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         job.Begin("cut");
         var (cut, byName, steps) = await CutAsync(groups, wantsRequests);
         GroupId[] names = [.. byName.Select(static group => group.Id)];
-        await using var holding = clock.CreateTimer(
-            _ => cuts.Hold(names, cut, isWanted: true), state: null, CutStore.HoldPeriod, CutStore.HoldPeriod);
+        await using var holding = Hold(names, cut);
         try
         {
             var head = MakeHead(id, groups, FindStep) with { HasRequests = wantsRequests && HasRequests(steps) };
@@ -63,6 +62,31 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
 
         SettledStep FindStep(GroupId name) => steps[Array.IndexOf(names, name)];
     }
+
+    /// <summary>Cuts one group whose states come as items, and reads their parts. Keys that were moved there are among them.</summary>
+    /// <exception cref="NotDoneException">The group cannot be cut or read now.</exception>
+    public async IAsyncEnumerable<byte[]> ReadGroupAsync(GroupPlan group)
+    {
+        var (cut, _) = await CutExactlyAsync([group], [group.Id]);
+        await using var holding = Hold([group.Id], cut);
+        try
+        {
+            await foreach (var part in cuts.ReadAsync(group.Id, cut).TakeWhile(static part => part.Length > 0))
+            {
+                if (!StateCut.IsOriginalGroup(part, out _))
+                {
+                    yield return part;
+                }
+            }
+        }
+        finally
+        {
+            cuts.Hold([group.Id], cut, isWanted: false);
+        }
+    }
+
+    private ITimer Hold(GroupId[] names, string cut) =>
+        clock.CreateTimer(_ => cuts.Hold(names, cut, isWanted: true), state: null, CutStore.HoldPeriod, CutStore.HoldPeriod);
 
     private async IAsyncEnumerable<CheckpointPart> ReadAsync(
         Job job,

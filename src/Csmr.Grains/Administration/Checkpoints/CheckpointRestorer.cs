@@ -3,6 +3,7 @@ using System.Text;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -43,7 +44,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             group => new Target(calls, clock, group, restore.ToString(), VersionFor(group, content.Head, plan)));
         try
         {
-            await Task.WhenAll(targets.Values.Select(static target => target.StageAsync()));
+            await Task.WhenAll(targets.Values.Select(target => target.StageAsync(namesBuild: content.Head.HasRequests)));
             await LoadAsync(job, content, plan, targets);
             job.Begin("commit");
             GroupId[] names = [.. plan.Targets.Select(static group => group.Id)];
@@ -90,6 +91,8 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
     private async Task LoadAsync(Job job, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
     {
         var requests = new List<CheckpointPart>();
+        var gates = plan.Targets.DistinctBy(static group => group.Service).ToDictionary(
+            static group => group.Service, static group => (group.Machine as IComparedBuild)?.OpenGate(null, group.IsCalledByWorkflows));
         await foreach (var part in content.Parts)
         {
             if (part.IsRequests)
@@ -104,7 +107,8 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             }
             else if (plan.BySource[part.Group].Length > 0)
             {
-                foreach (var item in StateCut.ReadItems(part.Bytes))
+                var service = plan.BySource[part.Group][0].Service;
+                foreach (var item in StateCut.ReadItems(part.Bytes).Select(item => Pass(gates[service], service, item)))
                 {
                     foreach (var group in item.Key is { } itemKey ? [plan.FindGroup(part.Group, itemKey)] : plan.BySource[part.Group])
                     {
@@ -125,6 +129,11 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
         await Task.WhenAll(targets.Values.Select(static target => target.FlushAsync()));
     }
+
+    // G14
+    private static StateItem Pass(IDataGate? gate, string service, StateItem item) => gate?.Find(ref item) is { } flaw
+        ? throw new NotDoneException($"the data of '{service}' do not fit this build: {flaw} Or restore them with the build that made them")
+        : item;
 
     private IEnumerable<CheckpointPart> DropExpired(CheckpointPart requests)
     {
@@ -164,13 +173,16 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
         public long Parts { get; private set; }
 
-        public Task StageAsync() => ExecuteAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version));
+        // G14: the data are compared with this server's build. Older data may also go back into a group that waits for an upgrade.
+        public Task StageAsync(bool namesBuild) => namesBuild && group.Machine is IComparedBuild
+            ? ExecuteAtLevelAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version), Value.Of(group.Build))
+            : ExecuteAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version));
 
         public async Task RefuseAsync(byte[] requests)
         {
             await _sending;
             await calls.RequireRoomAsync(group.Id, KeysDoNotFit);
-            _sending = ExecuteAtLevelAsync(TransferOperations.Refuse, Value.OfJson(requests));
+            _sending = ExecuteAtLevelAsync(TransferOperations.Refuse, Value.Of(id), Value.OfJson(requests));
         }
 
         public async Task DiscardAsync()
@@ -212,13 +224,13 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             return SendAsync(part);
         }
 
-        private async Task ExecuteAtLevelAsync(string operation, Value argument)
+        private async Task ExecuteAtLevelAsync(string operation, params Value[] arguments)
         {
             for (var left = RaiseTries; ; left--)
             {
                 try
                 {
-                    await ExecuteAsync(operation, Value.Of(id), argument);
+                    await ExecuteAsync(operation, arguments);
                     return;
                 }
                 catch (NotDoneException cause) when (cause.Code is "bad-invocation" or NamedCalls.NotEnabled)

@@ -28,7 +28,6 @@ internal sealed class BuildSwitcher(
     private readonly SwitchOrder _order = new(group, local, groups, clock);
     private Deadline _nextTry;
     private string? _obstacle;
-    private (string From, BuildMisfit? Misfit)? _compared;
     private Task _trying = Task.CompletedTask;
 
     // Why the last switch that was sent has not begun. It stays during the next try, which would fail alike.
@@ -36,6 +35,8 @@ internal sealed class BuildSwitcher(
 
     // Each try would convert the whole state again.
     private bool _wasRefused;
+
+    public required BuildFit Fit { private get; init; }
 
     /// <summary>Whether it tries to switch the build.</summary>
     public bool HasWork => IsWanted && !_wasRefused && Refusal is null && !AwaitsFinish;
@@ -118,7 +119,12 @@ internal sealed class BuildSwitcher(
 
     private async Task SwitchAsync(string from, string to)
     {
-        var misfit = await CompareAsync(from);
+        var (misfit, obstacle) = await CompareAsync(from);
+        if (obstacle is not null)
+        {
+            _delay = obstacle;
+            return;
+        }
 
         // With all nodes in one process, the group that has the data ends the start.
         if (misfit is { IsOfOtherGroups: true } && !local.HasAllNodes)
@@ -127,7 +133,7 @@ internal sealed class BuildSwitcher(
             return;
         }
 
-        if (execution.Build is ({ } code, true) && !await _order.HasTurnAsync(code.Type))
+        if (execution.Build is ({ } code, true) && !await _order.HasTurnAsync(code.Type, fits: misfit is null))
         {
             return;
         }
@@ -149,20 +155,8 @@ internal sealed class BuildSwitcher(
     }
 
     // G7. The way back stays open, although a type that has become wider becomes narrower on it.
-    private async Task<BuildMisfit?> CompareAsync(string from)
-    {
-        if (group.Machine is not IComparedBuild next || execution.Build is not ({ } code, true) || code.Id != from || builds.IsWayBack)
-        {
-            return null;
-        }
-
-        if (_compared?.From != from)
-        {
-            _compared = (from, await Task.Run(() => next.FindMisfit(code.Type, group.IsCalledByWorkflows)));
-        }
-
-        return _compared.Value.Misfit;
-    }
+    private async Task<(BuildMisfit? Misfit, string? Obstacle)> CompareAsync(string from) =>
+        execution.Build is ({ } code, true) && code.Id == from && !builds.IsWayBack ? await Fit.FindAsync(from, code.Type) : default;
 
     private void Refuse(string from, string to, string reason)
     {

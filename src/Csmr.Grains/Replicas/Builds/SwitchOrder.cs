@@ -24,8 +24,8 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
         ? $"its migration waits until group {other.Id} has taken its new build"
         : null;
 
-    /// <summary>Whether the group may leave its build now.</summary>
-    public async Task<bool> HasTurnAsync(IStateMachineType earlier)
+    /// <summary>Whether the group may leave its build now. One whose data do not fit need not wait for its refusal.</summary>
+    public async Task<bool> HasTurnAsync(IStateMachineType earlier, bool fits)
     {
         if (!local.HasAllNodes || group.Machine is not IComparedBuild next)
         {
@@ -34,7 +34,7 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
 
         if (_usualEnd is null)
         {
-            GoesLast = await Task.Run(() => next.MigratesFrom(earlier, group.IsCalledByWorkflows));
+            GoesLast = fits && await Task.Run(() => next.MigratesFrom(earlier, group.IsCalledByWorkflows));
             _usualEnd = Deadline.After(UsualWait, clock);
         }
 

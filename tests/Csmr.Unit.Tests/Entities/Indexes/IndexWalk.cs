@@ -152,8 +152,12 @@ internal sealed class IndexWalk(Random random)
         foreach (var (group, parts) in originals.Zip(_checkpoint))
         {
             Store.Submit(group, TransferOperations.Pack(TransferOperations.Stage, id));
-            Store.Submit(group, TransferOperations.Pack(TransferOperations.Load, id, Value.Of(0), Value.OfJson(Assert.Single(parts))));
-            Store.Submit(group, TransferOperations.Pack(TransferOperations.Ready, id, Value.Of(1)));
+            foreach (var (number, part) in parts.Index())
+            {
+                Store.Submit(group, TransferOperations.Pack(TransferOperations.Load, id, Value.Of(number), Value.OfJson(part)));
+            }
+
+            Store.Submit(group, TransferOperations.Pack(TransferOperations.Ready, id, Value.Of(parts.Length)));
             Store.Submit(group, TransferOperations.Pack(TransferOperations.Commit, id));
         }
 

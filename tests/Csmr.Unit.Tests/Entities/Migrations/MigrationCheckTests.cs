@@ -91,7 +91,7 @@ public sealed class MigrationCheckTests : IDisposable
 
     private static void RequireMisfit(string? expected, EntityType earlier, EntityType next)
     {
-        var misfit = new BuildComparison(earlier, next).Find(isCalledByWorkflows: false)?.Text;
+        var misfit = next.OpenGate(earlier, isCalledByWorkflows: false).Misfit?.Text;
         Assert.True(expected is null ? misfit is null : misfit?.Contains(expected, StringComparison.Ordinal), misfit);
     }
 

@@ -1,0 +1,90 @@
+using Csmr.Client;
+using Csmr.EndToEnd.Tests.Data;
+using Csmr.Harness;
+
+namespace Csmr.EndToEnd.Tests.Builds;
+
+/// <summary>G14 on real servers: an old invoice of 119 stays one of 119, or the step is refused.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "system")]
+public sealed class OldDataTests
+{
+    private const string Manifest = """
+        apiVersion: csmr/v3
+        kind: Composition
+        metadata: {name: billing}
+        services:
+          bills: {machine: bill, partitions: {hash: {buckets: 4, groups: 2}}}
+        expose: [bills]
+        """;
+
+    private const string Lack = "It lacks 'rate' of Bill, whose initial value was 19 and is 21";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task ChangedInitializer_IsRefusedByRolloutRestoreAndCheck_WhileAnEntityLacksTheMember()
+    {
+        await using var cluster = await DataCluster.StartAsync(Manifest, Write("", "0"));
+        var file = cluster.Sub("lacking.checkpoint");
+        await CallAsync(cluster, "issue");
+        await RollOutAsync(cluster, Write("long _rate = 19;", "_rate"));
+        await cluster.CsmrAsync("checkpoint", "create", "lacking");
+        await cluster.CsmrAsync("checkpoint", "download", "lacking", file);
+
+        await cluster.RollOutAsync(Write("long _rate = 21;", "_rate"));
+        await AwaitStatusAsync(cluster, static (_, status) => status.Contains(Lack, StringComparison.Ordinal));
+        Assert.Equal(119, await CallAsync(cluster, "total"));
+        await RequireRefusalAsync(cluster, "Finish or undo the rollout first", "checkpoint", "restore", "lacking", "--yes");
+
+        const string Stores = "[Migration(1)] void StoreRate() { }";
+        await RollOutAsync(cluster, Write($"long _rate = 19; {Stores}", "_rate"));
+        await cluster.CsmrAsync("checkpoint", "create", "stored");
+        await RollOutAsync(cluster, Write($"long _rate = 21; {Stores}", "_rate"));
+        await RequireRefusalAsync(cluster, Lack, "checkpoint", "restore", "lacking", "--yes");
+        await cluster.CsmrAsync("checkpoint", "restore", "stored", "--yes");
+
+        Assert.Equal(119, await CallAsync(cluster, "total"));
+        File.WriteAllText(cluster.Sub("check.yaml"), $"{Manifest}\nassemblies: [Entities.dll]\n");
+        await using var check = ServerProcess.StartCli(["check", cluster.Sub("check.yaml"), "--against", file]);
+        Assert.Equal(1, await check.WaitForExitAsync(DataCluster.Limit));
+        Assert.Contains($"bills, key 'old': {Lack}", check.Output, StringComparison.Ordinal);
+    }
+
+    private static string Write(string members, string rate) => $$"""
+        [Entity] public sealed class Bill
+        {
+            long _net; {{members}}
+            [Creates] public long Issue() => _net = 100;
+            [Read] public long Total() => _net + {{rate}};
+        }
+        """;
+
+    private static async Task<long> CallAsync(DataCluster cluster, string operation) =>
+        (await cluster.Client.InvokeAsync(operation, new { key = "old" }, new CallOptions(), Cancellation)).Result.GetInt64();
+
+    private static async Task RollOutAsync(DataCluster cluster, string source)
+    {
+        await cluster.RollOutAsync(source);
+        await AwaitStatusAsync(cluster, static (code, status) => code == 0 && !status.Contains("left", StringComparison.Ordinal));
+    }
+
+    private static async Task AwaitStatusAsync(DataCluster cluster, Func<int?, string, bool> isWanted)
+    {
+        var status = "";
+        Assert.True(await Wait.SparinglyAsync(DataCluster.Limit, AskAsync, Cancellation), status);
+
+        async Task<bool> AskAsync()
+        {
+            await using var csmr = cluster.StartCsmr("upgrade", "status");
+            return isWanted(await csmr.WaitForExitAsync(DataCluster.Limit), status = csmr.Output);
+        }
+    }
+
+    private static async Task RequireRefusalAsync(DataCluster cluster, string cure, params string[] arguments)
+    {
+        await using var csmr = cluster.StartCsmr(arguments);
+        Assert.NotEqual(0, await csmr.WaitForExitAsync(DataCluster.Limit));
+        Assert.Contains(cure, csmr.Output, StringComparison.Ordinal);
+    }
+}
