@@ -6,8 +6,11 @@ namespace Csmr.Administration.Status;
 /// <summary>The members of a service's entities; null for a store, whose values are any JSON.</summary>
 public sealed record ColumnsAnswer([property: JsonRequired] string Service, IReadOnlyList<ListedColumn>? Columns);
 
-/// <summary><c>Before</c> is the number of the migration that takes it; null for a member of the class.</summary>
-public sealed record ListedColumn(string Name, string Kind, bool IsNullable, int? Before);
+/// <summary>
+/// <c>Before</c> is the number of the migration that takes it; null for a member of the class. <c>Type</c> is the name of its type in .NET,
+/// or <c>removed</c>. A gateway of 1.3.0 does not say it.
+/// </summary>
+public sealed record ListedColumn(string Name, string Kind, bool IsNullable, int? Before, string? Type = null);
 
 /// <summary>A line of an export.</summary>
 public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds, JsonElement? Notes);
@@ -19,6 +22,9 @@ public sealed record ImportRequest([property: JsonRequired] IReadOnlyList<Import
 
     /// <summary>The most bytes of a request.</summary>
     public const int BytesMax = 4 << 20;
+
+    /// <summary>The most lists and objects within each other in the value of a row.</summary>
+    public const int DepthMax = 32;
 }
 
 /// <summary>The rows that were not stored. All others were.</summary>

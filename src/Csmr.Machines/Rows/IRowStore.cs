@@ -23,7 +23,12 @@ public interface IRowStore
 /// <param name="Kind"><c>text</c>, <c>number</c>, <c>bool</c>, <c>time</c>, <c>date</c> or <c>json</c>.</param>
 /// <param name="IsNullable">Whether it can be null.</param>
 /// <param name="Before">It is a parameter of this migration; null for a member of the class.</param>
-public sealed record RowColumn(string Name, string Kind, bool IsNullable, int? Before);
+/// <param name="Type">The name of its type, such as <c>TimeSpan</c>, or <see cref="Removed"/>.</param>
+public sealed record RowColumn(string Name, string Kind, bool IsNullable, int? Before, string Type)
+{
+    /// <summary>The type of a member that the class has given up. Stored states and their exports may still have it.</summary>
+    public const string Removed = "removed";
+}
 
 /// <summary>A key with its value.</summary>
 public sealed record Row(string Key, ReadOnlyMemory<byte> Json)

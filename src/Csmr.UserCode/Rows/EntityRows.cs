@@ -1,9 +1,10 @@
-using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using Csmr.Machines.Messages;
 using Csmr.Machines.Rows;
 using Csmr.States;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.Migrations;
@@ -17,16 +18,19 @@ namespace Csmr.UserCode.Rows;
 /// </summary>
 internal sealed class EntityRows(EntityType type)
 {
-    /// <summary>The members of the class, and then the parameters of its migrations.</summary>
-    public RowColumn[] Columns { get; } =
+    private readonly RowShapes _shapes = new(type);
+
+    /// <summary>The members of the class, then the parameters of its migrations, and then its removed members.</summary>
+    public RowColumn[] Columns => field ??=
     [
-        .. from member in type.Exact.Types.Of(type.Class).Members
-           let isNullable = new NullabilityInfoContext().Create(member.Field).ReadState != NullabilityState.NotNull
-           select new RowColumn(member.Name, member.HasConverter ? "json" : FindKind(member.Field.FieldType), isNullable, null),
+        .. from member in _shapes.Of(type.Class).Members
+           select Describe(member.Key, member.Value, before: null),
         .. from migration in type.Migrations.All
            from one in migration.Parameters
            where one.Member is not null
-           select new RowColumn(one.Member, FindKind(one.Parameter.ParameterType), IsNullable: false, migration.Number),
+           select Describe(one.Member, new RowPlace(one.Parameter.ParameterType, null), migration.Number) with { IsNullable = false },
+        .. from name in _shapes.Of(type.Class).Removed
+           select new RowColumn(name, "json", IsNullable: true, Before: null, RowColumn.Removed),
     ];
 
     /// <summary>Equal in two builds if each can read the states of the other one.</summary>
@@ -54,27 +58,15 @@ internal sealed class EntityRows(EntityType type)
     public string? TryMakeUpdate(Row row, bool replaces, out Invocation? update)
     {
         update = null;
-        var passed = row.Migration ?? type.Migrations.Last;
-        var json = StateMarks.Remove(row.Json.Span).ToArray();
-        var stored = new EntityBytes(passed > 0 && json is [(byte)'{', ..] ? StateMarks.Add(json, passed) : json, row.Notes);
-        var run = new MigrationRun(type, row.Key, stored, isStrict: true, Levels.Newest);
-        try
+        row = row with { Json = StateMarks.Remove(row.Json.Span).ToArray() };
+        if (TryMakeState(row, out var state) is { } flaw)
         {
-            var flaw = RowRules.FindFlaw(type, row, passed)
-                ?? (run.Compute(steps: null) ?? type.RefuseSize(row.Key, null, run.Result, []))?.Message;
-            if (flaw is not null)
-            {
-                return flaw;
-            }
-        }
-        catch (Exception cause) when (cause is not OutOfMemoryException)
-        {
-            return $"The class throws {cause.GetType().Name}: {cause.Message}";
+            return flaw;
         }
 
-        var notes = run.Result.Notes.IsEmpty ? Value.Null : Value.OfJson(run.Result.Notes.ToArray());
+        var notes = state.Notes.IsEmpty ? Value.Null : Value.OfJson(state.Notes.ToArray());
         update = new Invocation(
-            StateOperations.Import, [Value.Of(row.Key), Value.OfJson(run.Result.Json.ToArray()), Stamp, Value.Of(replaces), notes]);
+            StateOperations.Import, [Value.Of(row.Key), Value.OfJson(state.Json.ToArray()), Stamp, Value.Of(replaces), notes]);
         return null;
     }
 
@@ -108,6 +100,12 @@ internal sealed class EntityRows(EntityType type)
         FormattableString.Invariant(
             $"{type.Migrations.Last} {string.Join(' ', type.Queries.Computed.Select(static one => one.StoredName))}");
 
+    private static RowColumn Describe(string name, RowPlace place, int? before)
+    {
+        var kind = place.Converted is null ? FindKind(place.Declared) : "json";
+        return new RowColumn(name, kind, place.IsNullable, before, DeclaredTypes.Plain(place.Declared).Name);
+    }
+
     private static string FindKind(Type declared)
     {
         var type = DeclaredTypes.Plain(declared);
@@ -122,5 +120,59 @@ internal sealed class EntityRows(EntityType type)
             TypeCode.Single or TypeCode.Double or TypeCode.Decimal => "number",
             _ => type == typeof(byte[]) || type == typeof(Uri) || type == typeof(Version) ? "text" : "json",
         };
+    }
+
+    private string? TryMakeState(Row row, out EntityBytes state)
+    {
+        state = default;
+
+        // A converter gives the whole class its form. And the class knows nothing of a later build, so the migration refuses such a row.
+        if (type.Exact.Types.Of(type.Class).Json.Kind != JsonTypeInfoKind.Object || row.Migration > type.Migrations.Last)
+        {
+            return TryRun(row, row.Json.ToArray(), out state);
+        }
+
+        if (row.Json.Span is not [(byte)'{', ..] || row.TtlSeconds is not null)
+        {
+            return "The value must be an object with the members of the class, and an entity has no 'ttlSeconds'.";
+        }
+
+        if ((RowWalk.TryWrite(type, _shapes, row, probes: false, out var json) ?? FindRename(row)) is { } flaw)
+        {
+            return flaw;
+        }
+
+        if (TryRun(row, json, out state) is not { } failure)
+        {
+            return null;
+        }
+
+        return RowWalk.TryWrite(type, _shapes, row, probes: true, out var probed)
+            ?? (probed.AsSpan().SequenceEqual(json) ? failure : TryRun(row, probed, out state));
+    }
+
+    // The walk keeps the unknown members inside an exported row.
+    private string? FindRename(Row row) =>
+        row.Migration == type.Migrations.Last && Renames.Find(row.Value, type.Class, type.Exact.Types) is { } rename
+            ? $"A member seems misspelt or renamed. {rename}"
+            : null;
+
+    /// <summary>Reads a state with the class, migrates it and writes it. Returns null, or why that has failed.</summary>
+    private string? TryRun(Row row, byte[] json, out EntityBytes state)
+    {
+        state = default;
+        var passed = row.Migration ?? type.Migrations.Last;
+        var stored = new EntityBytes(passed > 0 && json is [(byte)'{', ..] ? StateMarks.Add(json, passed) : json, row.Notes);
+        var run = new MigrationRun(type, row.Key, stored, isStrict: true, Levels.Newest);
+        try
+        {
+            var failure = run.Compute(steps: null) ?? type.RefuseSize(row.Key, null, run.Result, []);
+            state = run.Result;
+            return failure?.Message;
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            return $"The class throws {cause.GetType().Name}: {cause.Message}";
+        }
     }
 }

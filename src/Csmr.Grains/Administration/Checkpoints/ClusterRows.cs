@@ -16,7 +16,8 @@ namespace Csmr.Grains.Administration.Checkpoints;
 internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobList jobs, CallRunner calls) : IClusterRows
 {
     public ColumnsAnswer Describe(string service) => new(
-        service, Find(service).Store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before))
+        service,
+        Find(service).Store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before, one.Type))
             .ToArray());
 
     // It is a checkpoint that no disk keeps.

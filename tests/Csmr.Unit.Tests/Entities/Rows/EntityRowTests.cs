@@ -20,10 +20,10 @@ public sealed class EntityRowTests
     [Theory]
     [InlineData("""{"hue":"DarkBlue","span":1e30}""", null, null)]
     [InlineData("""{"hue":77}""", 0, null)]
-    [InlineData("""{"hue":"77"}""", null, "'hue' of Kite must be one of these: Red, DarkBlue.")]
-    [InlineData("""{"hue":"red, darkBlue"}""", 0, "'hue' of Kite must be one of these: Red, DarkBlue.")]
-    [InlineData("""{"span":1e50}""", null, "'span' of Kite is too large.")]
-    [InlineData("""{"tail":null}""", null, "'tail' of Kite cannot be null. Leave it out for the value of its initializer.")]
+    [InlineData("""{"hue":"77"}""", null, "'hue' of Kite is \"77\". It must be one of these: Red, DarkBlue.")]
+    [InlineData("""{"hue":"red, darkBlue"}""", 0, "'hue' of Kite is \"red, darkBlue\". It must be one of these: Red, DarkBlue.")]
+    [InlineData("""{"span":1e50}""", null, "'span' of Kite is 1e50. It must be a number such as 9.99 that a Single can hold.")]
+    [InlineData("""{"tail":null}""", null, "'tail' of Kite cannot be null. Give a value, or leave it out.")]
     [InlineData("""{"spann":1}""", 0,
         "Kite has no member 'spann'. Rename it, or give it to --skip-columns. It has: hue, span, tail, spare.")]
     public void Row_WithAValueThatTheClassWouldChange_IsRefused(string json, int? migration, string? expected)
