@@ -32,7 +32,7 @@ internal static class CsvExport
         var rows = 0L;
         foreach (var row in Read(lines))
         {
-            Write(csv, row, "key");
+            WriteKey(csv, row.GetProperty("key").GetString()!);
             if (members is null)
             {
                 WriteAnyValue(csv, row.GetProperty("value"));
@@ -53,8 +53,8 @@ internal static class CsvExport
         [
             new(RowFormat.MissingColumn, static (_, value) => value.ValueKind == JsonValueKind.Undefined),
             new(RowFormat.TextsColumn, (member, value) => value.ValueKind == JsonValueKind.String
-                && !Holds(member, static column => column.Kind == "text")
-                && value.GetString() is { } text && (string.IsNullOrWhiteSpace(text) || CellValues.IsJson(text))),
+                && value.GetString() is { } text && (string.IsNullOrWhiteSpace(text) || CellValues.IsJson(text))
+                && (text is ['[' or '{', ..] || !Holds(member, static column => column.Kind == "text"))),
             new(RowFormat.NullsColumn, (member, value) =>
                 value.ValueKind == JsonValueKind.Null && !Holds(member, static column => column.IsNullable)),
         ];
@@ -119,13 +119,17 @@ internal static class CsvExport
         }
         else if (value.ValueKind == JsonValueKind.String)
         {
-            WriteText(csv, value.GetString()!);
+            // The class may lose this member before the import. Then only the quotes tell that 12 is a text.
+            WriteText(csv, value.GetString()!, isQuoted: CellValues.IsJson(value.GetString()!));
         }
         else
         {
             WriteJson(csv, value);
         }
     }
+
+    private static void WriteKey(CsvWriter csv, string key) =>
+        WriteText(csv, key, isQuoted: key == RowFormat.KeyColumn || RowMaker.IsDoubtful(key));
 
     // Nothing says the type of a store's value, so a text that looks like JSON keeps its quotes.
     private static void WriteAnyValue(CsvWriter csv, JsonElement value)
@@ -144,9 +148,11 @@ internal static class CsvExport
         value.GetRawText(), value.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? CsvQuoting.Always : CsvQuoting.WhenNeeded);
 
     // An empty text has quotes, and null has none. A spreadsheet may split at other marks than the comma.
-    private static void WriteText(CsvWriter csv, string text) => csv.WriteField(
-        RowFormat.Protect(text),
-        string.IsNullOrWhiteSpace(text) || text.ContainsAny(Separators) ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
+    private static void WriteText(CsvWriter csv, string text, bool isQuoted = false)
+    {
+        isQuoted |= string.IsNullOrWhiteSpace(text) || text.ContainsAny(Separators) || RowFormat.IsNullWord(text);
+        csv.WriteField(RowFormat.Protect(text), isQuoted ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
+    }
 
     /// <summary>A column that names the members of a row whose values meet a rule.</summary>
     private sealed record Mark(string Column, Func<string, JsonElement, bool> Rule)

@@ -1,26 +1,25 @@
-using System.Buffers;
 using System.Globalization;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using Csmr.Administration.Status;
+using Csmr.Machines.Rows;
 using static Csmr.Cli.Rows.RowFormat;
 
 namespace Csmr.Cli.Rows;
 
-/// <summary>Makes rows of a CSV file. The members of the class say what each cell is.</summary>
+/// <summary>
+/// Reads a CSV file as named values. The header names them. Quotes say that a cell is meant as it is written, as in the CSV of PostgreSQL:
+/// <c>""</c> is an empty text, and <c>"NULL"</c> is that word. If even the key's name in the header has quotes, they say nothing.
+/// </summary>
 internal sealed class CsvImport
 {
     // A title may stand above the header.
-    private const int HeaderLineMax = 10;
-
-    private static readonly char[] Delimiters = [',', ';', '\t', '|'];
-    private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private const int HeaderRowMax = 10;
 
     private readonly RowFile _file;
-    private readonly char _delimiter;
+    private readonly ImportOptions _options;
     private readonly CsvRecord _header;
-    private readonly CellValues _values;
+    private readonly string[] _names;
     private readonly bool _isPadded;
+    private readonly bool _isExport;
     private readonly int _key;
     private readonly int _migration;
     private readonly int _ttl;
@@ -29,196 +28,227 @@ internal sealed class CsvImport
     private readonly int _texts;
     private readonly int _nulls;
     private readonly int _value;
-
-    // For each cell, the members that it may be, the earliest migration first. Empty if it is none.
-    private readonly ListedColumn[][] _members;
+    private readonly (int At, string Name)[] _members;
 
     /// <summary>Finds the header, and its columns in the class.</summary>
-    /// <param name="file">The file.</param>
-    /// <param name="columns">Null for a store.</param>
-    /// <param name="options">The user's options.</param>
     /// <exception cref="RowFileException">The header does not fit.</exception>
-    public CsvImport(RowFile file, IReadOnlyList<ListedColumn>? columns, ImportOptions options)
+    public CsvImport(RowFile file, ClassColumns columns, ImportOptions options)
     {
+        _file = file;
+        _options = options;
         var keyName = options.KeyColumn ?? KeyColumn;
-        (_delimiter, _header) = FindHeader(_file = file, keyName);
-        _isPadded = Array.Exists(_header.Cells, static cell => cell is [' ', _, ..] or [_, .., ' ']);
-        string[] names = [.. _header.Cells.Select(static cell => Unprotect(cell?.Trim() ?? ""))];
-        _key = Array.FindIndex(names, name => AreAlike(name, keyName));
-        _migration = columns is null ? -1 : Array.IndexOf(names, MigrationColumn);
-        _ttl = columns is null ? Array.FindIndex(names, static name => AreAlike(name, TtlColumn)) : -1;
-        string[] ofEntities = columns is null ? [] : names;
+        _header = FindHeader(keyName, columns.IsStore);
+        _isPadded = Array.Exists(_header.Cells, static cell => cell is { IsQuoted: false, Text: [' ', _, ..] or [_, .., ' '] });
+        _names = Array.ConvertAll(_header.Cells, static cell => Unprotect(cell.Text.Trim()));
+        _key = Array.IndexOf(_names, RowNames.Find(keyName, _names) ?? Array.Find(_names, name => RowNames.AreAlike(name, keyName)));
+        _ttl = columns.IsStore ? Array.FindIndex(_names, static name => RowNames.AreAlike(name, TtlColumn)) : -1;
+        var ofEntities = columns.IsStore ? [] : _names;
+        _migration = Array.IndexOf(ofEntities, MigrationColumn);
         _notes = Array.IndexOf(ofEntities, NotesColumn);
         _missing = Array.IndexOf(ofEntities, MissingColumn);
         _texts = Array.IndexOf(ofEntities, TextsColumn);
         _nulls = Array.IndexOf(ofEntities, NullsColumn);
-
-        // A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has decimal points.
-        var hasPoints = _delimiter == ',' || (_delimiter == '\t' && _migration >= 0);
-        _values = new CellValues(options.DecimalMark, options.DateFormat, hasPoints);
+        _isExport = _migration >= 0
+            || (columns.IsStore && file.HasByteOrderMark && _names is [KeyColumn, ValueColumn] or [KeyColumn, ValueColumn, TtlColumn]);
         int[] others =
         [
-            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl, _notes, _missing, _texts, _nulls])
-                .Where(at => names[at].Length > 0 && !IsSkipped(names[at], options.SkippedColumns)),
+            .. Enumerable.Range(0, _names.Length).Except([_key, _migration, _ttl, _notes, _missing, _texts, _nulls])
+                .Where(at => _names[at].Length > 0 && !columns.IsSkipped(_names[at])),
         ];
-        _value = columns is null && others is [var only] && AreAlike(names[only], ValueColumn) ? only : -1;
-        _members = [.. names.Select((name, at) => others.Contains(at) ? RequireMembers(name, columns) : [])];
-        _members[_key] = options.KeyColumn is null ? [] : FindMembers(names[_key], columns ?? []);
-        var all = _members.Where(static one => one.Length > 0).Select(static one => one[0].Name);
-        if (all.CountBy(static name => name).FirstOrDefault(static name => name.Value > 1).Key is { } twice)
+        _value = columns.IsStore && others is [var only] && RowNames.AreAlike(_names[only], ValueColumn) ? only : -1;
+        _members = Array.ConvertAll(others, at => (at, RequireMember(_names[at], columns)));
+        if (_members.CountBy(static one => one.Name).FirstOrDefault(static name => name.Value > 1).Key is { } twice)
         {
             throw new RowFileException($"{file.Path}:{_header.Line}: two columns are named '{twice}'. Delete one");
         }
     }
 
-    public IEnumerable<FileRow> Read() => CsvRecords.Read(_file, _delimiter).Where(record => record.Line > _header.Line).Select(ToRow);
+    /// <summary>A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has points.</summary>
+    public bool SuggestsPoint => _header.Separator == ',' || (_header.Separator == '\t' && _isExport);
 
-    private static (char Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
+    /// <summary>Lists the rows below the header.</summary>
+    /// <exception cref="RowFileException">A row is too long or has a bad byte, or may be no row of data.</exception>
+    public IEnumerable<NamedRow> Read()
     {
-        var headers = new List<(char Delimiter, CsvRecord Record)>();
-        RowFileException? failure = null;
-        foreach (var delimiter in Delimiters)
+        NamedRow? last = null;
+        foreach (var record in CsvRecords.Read(_file, _options.Separator).Where(record => record.Line > _header.Line))
         {
-            try
+            last = ToRow(record);
+            yield return last;
+        }
+
+        if (last is { Problem: null, Migration: null, Whole: null, Key.IsExact: false } && _options.Keys != ImportOptions.ExactKeys
+            && RowNames.Simplify(last.Key.Text.TrimEnd(':')) is "TOTAL" or "TOTALS" or "GRANDTOTAL" or "SUM" or "SUMME")
+        {
+            throw new CellPlace(_file.Path, last.Line, last.Key).Ask("may begin a line with totals. Delete this line, or say --keys exact");
+        }
+    }
+
+    private static int CountTexts(CsvRecord record) => record.Cells.Count(static cell => !cell.IsBlank);
+
+    private static bool Names(CsvRecord record, string name) => Array.Exists(record.Cells, cell => RowNames.AreAlike(cell.Text, name));
+
+    /// <summary>
+    /// The header is the first row that names the key's column. A class confirms the other names. A store takes any, so a row of data could
+    /// pass for its header. Then the rows above must be shorter, as titles are.
+    /// </summary>
+    private CsvRecord FindHeader(string keyName, bool isStore)
+    {
+        CsvRecord? widest = null;
+        foreach (var record in CsvRecords.Read(_file, _options.Separator).Take(HeaderRowMax))
+        {
+            var isWider = widest is null || CountTexts(record) > CountTexts(widest);
+            if (Names(record, keyName) && (isWider || !isStore || Names(record, ValueColumn)))
             {
-                var records = CsvRecords.Read(file, delimiter).Take(HeaderLineMax);
-                if (records.FirstOrDefault(record => Array.Exists(record.Cells, cell => AreAlike(cell, keyName))) is { } header)
-                {
-                    headers.Add((delimiter, header));
-                }
+                return record;
             }
-            catch (RowFileException cause)
+
+            if (isWider)
             {
-                // With a wrong delimiter, a closing quote may open a cell that has no end.
-                failure ??= cause;
+                widest = record;
             }
         }
 
-        return headers.Count > 0
-            ? headers.MinBy(static one => (one.Record.Line, -one.Record.Cells.Length))
-            : throw failure ?? new RowFileException(
-                $"{file.Path} has no header with the column '{keyName}'. Add it, or name another one with --key-column");
+        if (widest is null)
+        {
+            throw new RowFileException($"{_file.Path} has no header with the column '{keyName}', because it is empty");
+        }
+
+        var cells = RowNames.Shorten(string.Join(", ", widest.Cells.Select(static cell => $"'{cell.Text}'")));
+        throw new RowFileException(
+            $"{_file.Path} has no header with the column '{keyName}'. Line {widest.Line} has the cells {cells}. "
+            + "Name the key's column with --key-column. If these cells look wrong, give --separator or --encoding");
     }
 
-    private static ListedColumn[] FindMembers(string name, IReadOnlyList<ListedColumn> columns)
-    {
-        var found = columns.Any(one => one.Name == name) ? name : columns.FirstOrDefault(one => AreAlike(one.Name, name))?.Name;
-        return [.. columns.Where(one => one.Name == found).OrderBy(static one => one.Before ?? int.MaxValue)];
-    }
-
-    // A store takes any member. A row that has passed a migration has no cell for its parameters.
-    private ListedColumn[] RequireMembers(string column, IReadOnlyList<ListedColumn>? columns)
+    private string RequireMember(string column, ClassColumns columns)
     {
         var name = column.StartsWith(MemberPrefix, StringComparison.Ordinal) ? column[MemberPrefix.Length..] : column;
-        ListedColumn[] own = [.. (columns ?? []).Where(one => _migration >= 0 || one.Before is null)];
-        var found = FindMembers(name, own);
-        if (columns is null || (_migration >= 0 && found.Length > 0))
+
+        // Only an export has rows from before a migration.
+        return columns.Find(name, passed: _migration >= 0 ? -1 : null)?.Name
+            ?? throw new RowFileException($"{_file.Path}:{_header.Line}: the entities have {columns.DescribeUnknown(name)}");
+    }
+
+    private NamedRow ToRow(CsvRecord record)
+    {
+        var cells = _isPadded ? Array.ConvertAll(record.Cells, Trim) : record.Cells;
+        int? passed = null;
+        int? seconds = null;
+        var problem = record.Problem ?? FindShift(cells)
+            ?? TryReadCount(cells, _migration, out passed) ?? TryReadCount(cells, _ttl, out seconds);
+        var notes = problem is null && _notes >= 0 && !cells[_notes].IsBlank ? cells[_notes].Text : null;
+        if (notes is not null && CellValues.MeasureJson(notes) is null or > ImportRequest.DepthMax)
         {
-            return [.. found, new ListedColumn(found.FirstOrDefault()?.Name ?? name, "json", IsNullable: false, Before: null)];
+            problem = $"'{RowNames.Shorten(notes)}' in column '{NotesColumn}' is not the JSON that an export writes there.";
         }
 
-        return found.Length > 0 ? found : throw new RowFileException(
-            $"{_file.Path}:{_header.Line}: the entities have no member '{name}'. Rename this column, or give it to --skip-columns. "
-            + $"They have: {string.Join(", ", own.Select(static one => one.Name))}");
+        if (problem is not null)
+        {
+            return new NamedRow(record.Line) { Problem = problem };
+        }
+
+        return new NamedRow(record.Line)
+        {
+            Key = ReadKey(record.Line, cells),
+            Members = _value < 0 ? Array.ConvertAll(_members, member => ReadMember(cells, member.At, member.Name)) : [],
+            Whole = _value < 0 ? null : ReadWhole(cells[_value]),
+            Migration = passed,
+            TtlSeconds = seconds,
+            Notes = notes,
+        };
+
+        static CsvCell Trim(CsvCell cell) => cell.IsQuoted ? cell : cell with { Text = cell.Text.Trim() };
     }
 
-    private FileRow ToRow(CsvRecord record)
+    private string? FindShift(CsvCell[] cells)
     {
-        // Only an export tells an empty text from null.
-        var cells = Array.ConvertAll(
-            record.Cells, cell => (_isPadded ? cell?.Trim() : cell) is var text && (text != "" || _migration >= 0) ? text : null);
-        var bytes = new ArrayBufferWriter<byte>();
-        using var json = new Utf8JsonWriter(bytes, Unescaped);
-        var problem = record.Problem ?? FindShift(cells) ?? TryWrite(cells, json);
-        json.Flush();
-        return new FileRow(record.Line, problem is null ? bytes.WrittenSpan.ToArray() : null, problem);
-    }
+        var named = Array.FindLastIndex(_names, static name => name.Length > 0) + 1;
+        if (cells.Length < named)
+        {
+            return $"The row has {cells.Length} cells, and the header has {named}.";
+        }
 
-    private string? FindShift(string?[] cells)
-    {
-        var named = Array.FindLastIndex(_header.Cells, static name => !string.IsNullOrWhiteSpace(name)) + 1;
-        var hasStray = cells.Where((_, at) => at >= named || string.IsNullOrWhiteSpace(_header.Cells[at]))
-            .Any(static cell => !string.IsNullOrWhiteSpace(cell));
-        return cells.Length < named ? $"The row has {cells.Length} cells, and the header has {named}."
-            : hasStray ? $"The row has a cell without a name in the header. Put quotes around a text that has '{_delimiter}'."
+        var hasStray = cells.Where((_, at) => at >= named || _names[at].Length == 0).Any(static cell => !cell.IsBlank);
+        return hasStray
+            ? $"The row has a cell without a name in the header. Put quotes around a text that has '{_header.Separator}'."
             : null;
     }
 
-    private string? TryWrite(string?[] cells, Utf8JsonWriter json)
-    {
-        json.WriteStartObject();
-        json.WriteString(KeyColumn, Unprotect(cells[_key] ?? ""));
-        var flaw = TryWriteCount(cells, _migration, "migration", json, out var passed)
-            ?? TryWriteCount(cells, _ttl, TtlColumn, json, out _);
-        if (flaw is not null)
-        {
-            return flaw;
-        }
-
-        if (_notes >= 0 && cells[_notes] is { } notes && CellValues.IsJson(notes))
-        {
-            json.WritePropertyName("notes");
-            json.WriteRawValue(notes);
-        }
-
-        json.WritePropertyName(ValueColumn);
-        var problem = _value < 0
-            ? TryWriteMembers(cells, passed ?? int.MaxValue, json)
-            : _values.TryWrite(cells[_value] ?? "", "json", json);
-        if (problem is null)
-        {
-            json.WriteEndObject();
-        }
-
-        return problem;
-    }
-
-    private string? TryWriteCount(string?[] cells, int at, string name, Utf8JsonWriter json, out int? count)
+    private string? TryReadCount(CsvCell[] cells, int at, out int? count)
     {
         count = null;
-        if (at < 0 || string.IsNullOrWhiteSpace(cells[at]))
+        if (at < 0 || cells[at].IsBlank || IsNull(cells[at]))
         {
             return null;
         }
 
-        if (!int.TryParse(cells[at], CultureInfo.InvariantCulture, out var number))
+        if (!int.TryParse(cells[at].Text, CultureInfo.InvariantCulture, out var number))
         {
-            return $"'{cells[at]}' in column '{_header.Cells[at]}' is no integer.";
+            return $"'{RowNames.Shorten(cells[at].Text)}' in column '{_names[at]}' is no integer such as 1234.";
         }
 
-        json.WriteNumber(name, number);
         count = number;
         return null;
     }
 
-    private string? TryWriteMembers(string?[] cells, int passed, Utf8JsonWriter json)
+    private bool IsLiteral(CsvCell cell) => cell.IsQuoted && !_header.Cells[_key].IsQuoted;
+
+    private bool IsNull(CsvCell cell) => _options.Null is { } word
+        ? cell.Text == word && !IsLiteral(cell)
+        : cell is { Text: "", IsQuoted: false };
+
+    // An export writes null as an empty cell, so its NULL is a text.
+    private NamedValue ReadCell(CsvCell cell, string name) =>
+        new(name, ValueForm.Cell, cell.Text, IsLiteral(cell) || _options.Null is not null || (_isExport && cell.Text.Length > 0));
+
+    private NamedValue ReadKey(long line, CsvCell[] cells)
     {
-        json.WriteStartObject();
-        foreach (var (cell, members) in cells.Zip(_members))
+        var cell = cells[_key];
+        var key = new NamedValue(_names[_key], ValueForm.Text, IsNull(cell) ? "" : Unprotect(cell.Text), IsLiteral(cell));
+        if (key.IsExact || _options.Keys == ImportOptions.ExactKeys)
         {
-            if (Array.Find(members, one => one.Before is null || one.Before > passed) is not { } member)
+            return key;
+        }
+
+        if (IsNullWord(key.Text) && !ReadCell(cell, key.Name).IsExact)
+        {
+            throw new CellPlace(_file.Path, line, key).Ask($"could be null or a key. Say --null '{key.Text}' or --keys exact");
+        }
+
+        // Two files that are joined have the header twice.
+        var isHeader = cells.Zip(_names).All(static pair => pair.First.Text.TrimStart('\ufeff') == pair.Second);
+        return isHeader ? throw new CellPlace(_file.Path, line, key).Ask("repeats the header. Delete this line, or say --keys exact") : key;
+    }
+
+    // A store has no null, so an empty cell is an empty text.
+    private NamedValue ReadWhole(CsvCell cell) =>
+        cell.Text.Length > 0 && IsNull(cell) ? new NamedValue(ValueColumn, ValueForm.Json, "null") : ReadCell(cell, ValueColumn);
+
+    private NamedValue ReadMember(CsvCell[] cells, int at, string name)
+    {
+        var cell = cells[at];
+        if (IsNull(cell) || (cell.Text.Length == 0 && !IsLiteral(cell)))
+        {
+            if (IsNamed(_missing))
             {
-                continue;
+                return new NamedValue(name, ValueForm.Missing, "");
             }
 
-            var kind = member.Kind == "json" && IsNamed(_texts, member) ? "text" : member.Kind;
-            if (cell is not null && (kind == "text" || !string.IsNullOrWhiteSpace(cell)))
+            if (IsNamed(_nulls))
             {
-                json.WritePropertyName(member.Name);
-                if (_values.TryWrite(cell, kind, json) is { } flaw)
-                {
-                    return $"'{(cell.Length > 40 ? $"{cell[..40]}…" : cell)}' in column '{member.Name}' {flaw}";
-                }
-            }
-            else if ((member.IsNullable || IsNamed(_nulls, member)) && !IsNamed(_missing, member))
-            {
-                json.WriteNull(member.Name);
+                return new NamedValue(name, ValueForm.Json, "null");
             }
         }
 
-        json.WriteEndObject();
-        return null;
+        if (IsNull(cell))
+        {
+            return new NamedValue(name, ValueForm.Empty, "");
+        }
 
-        bool IsNamed(int mark, ListedColumn member) => mark >= 0 && Unprotect(cells[mark] ?? "").Split(',').Contains(member.Name);
+        // An export has JSON only for lists, objects, and numbers and truth values without quotes.
+        var isText = _isExport && cell.Text is not ['[' or '{', ..] && (IsLiteral(cell) || cell.Text is "null" or ['"', ..]);
+        return isText || IsNamed(_texts) ? new NamedValue(name, ValueForm.Text, Unprotect(cell.Text)) : ReadCell(cell, name);
+
+        bool IsNamed(int mark) => mark >= 0 && cells[mark].Text.Length > 0 && Unprotect(cells[mark].Text).Split(',').Contains(name);
     }
 }

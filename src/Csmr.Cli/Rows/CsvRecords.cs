@@ -1,45 +1,54 @@
+using System.Text;
 using CsvHelper;
 
 namespace Csmr.Cli.Rows;
 
+/// <summary>The text of a cell, and whether it stands in quotes.</summary>
+internal readonly record struct CsvCell(string Text, bool IsQuoted)
+{
+    public bool IsBlank => string.IsNullOrWhiteSpace(Text);
+}
+
 /// <summary>The cells of a row.</summary>
 /// <param name="Line">The line in which it begins, from 1.</param>
-/// <param name="Cells">A cell is null if it is empty and has no quotes.</param>
+/// <param name="Cells">The cells.</param>
+/// <param name="Separator">What stands between them.</param>
 /// <param name="Problem">Why the cells may be wrong; null if they are not.</param>
-internal sealed record CsvRecord(long Line, string?[] Cells, string? Problem);
+internal sealed record CsvRecord(long Line, CsvCell[] Cells, char Separator, string? Problem);
 
 /// <summary>Splits a file into rows and cells.</summary>
 internal static class CsvRecords
 {
-    private const int RowBytesMax = 8 << 20;
+    // As many as a spreadsheet has columns.
+    private const int CellsMax = 16_384;
+    private const string Advice = "Look for a quote that is not closed";
 
-    /// <summary>Lists the rows that have a cell with a text.</summary>
-    /// <exception cref="RowFileException">A row has no end.</exception>
-    public static IEnumerable<CsvRecord> Read(RowFile file, char delimiter)
+    /// <summary>Lists the rows that have a cell with a text. Without a separator, the library finds it.</summary>
+    /// <exception cref="RowFileException">A row is too long, or has a bad byte.</exception>
+    public static IEnumerable<CsvRecord> Read(RowFile file, char? separator)
     {
         var options = new CsvReaderOptions
         {
-            Separator = delimiter,
+            Separator = separator,
             HasHeader = false,
-            SkipEmptyLines = false,
             TrackLineNumbers = true,
-            MaxRecordSize = RowBytesMax,
+            MaxRecordSize = RowFile.RowBytesMax,
         };
         using var reader = CsvReader.Create(file.Open(), options);
         while (MoveNext(reader, file))
         {
-            var cells = new string?[reader.FieldCount];
+            var cells = new CsvCell[reader.FieldCount];
             var hasBadQuotes = false;
             for (var i = 0; i < cells.Length; i++)
             {
-                cells[i] = reader.GetRawSpan(i).IsEmpty ? null : reader.GetString(i);
-                hasBadQuotes |= HasBadQuotes(reader.GetRawSpan(i));
+                var raw = reader.GetRawSpan(i);
+                cells[i] = new CsvCell(raw.IsEmpty ? "" : reader.GetString(i), raw.StartsWith((byte)'"'));
+                hasBadQuotes |= HasBadQuotes(raw);
             }
 
-            var isBlank = Array.TrueForAll(cells, reader.RawRecord.Contains((byte)'"') ? string.IsNullOrEmpty : string.IsNullOrWhiteSpace);
-            if (!isBlank)
+            if (!Array.TrueForAll(cells, static cell => cell.IsQuoted ? cell.Text.Length == 0 : cell.IsBlank))
             {
-                yield return new CsvRecord(reader.LineNumber, cells, hasBadQuotes ? DescribeBadQuotes(reader) : null);
+                yield return new CsvRecord(reader.LineNumber, cells, reader.Separator, hasBadQuotes ? DescribeBadQuotes(reader) : null);
             }
         }
     }
@@ -48,13 +57,29 @@ internal static class CsvRecords
     {
         try
         {
-            return reader.Read();
+            if (!reader.Read())
+            {
+                return false;
+            }
         }
         catch (CsvFormatException cause)
         {
-            throw new RowFileException(
-                $"{file.Path}:{cause.LineNumber}: a row has more than {RowBytesMax >> 20} MiB. Look for a quote that is not closed");
+            throw file.RefuseLongRow(cause.LineNumber, Advice);
         }
+        catch (DecoderFallbackException cause)
+        {
+            throw file.Refuse(cause);
+        }
+
+        // The library checks its limit only before it reads on, so a row of twice that size may pass.
+        if (reader.RawRecord.TrimEnd("\r\n"u8).Length > RowFile.RowBytesMax)
+        {
+            throw file.RefuseLongRow(reader.LineNumber, Advice);
+        }
+
+        return reader.FieldCount <= CellsMax
+            ? true
+            : throw new RowFileException($"{file.Path}:{reader.LineNumber}: a row has more than {CellsMax} cells. Give each row a line");
     }
 
     // A quote inside a cell, as in 5" disk, is a part of its text. The reader would report only the first fault of a row.

@@ -16,12 +16,28 @@ internal sealed class ImportCommand(Screen screen)
         "--key-column") { Description = "The column or member with the key; by default 'key'." };
     private readonly Option<string?> _skipped = new(
         "--skip-columns") { Description = "Columns or members to leave out, such as Remarks,Total." };
-    private readonly Option<string?> _dateFormat = new("--date-format") { Description = "For CSV: the form of dates, such as M/d/yyyy." };
+    private readonly Option<bool> _resets = new(
+        "--reset-missing") { Description = "With --replace: members that a row lacks get the values of their initializers." };
+    private readonly Option<string?> _dateFormat = new("--date-format") { Description = "The form of dates, such as M/d/yyyy." };
+    private readonly Option<int?> _firstYear = new(
+        "--first-year") { Description = "The earliest year that two digits can mean, such as 1950." };
+    private readonly Option<string?> _null = new(
+        "--null") { Description = "For CSV: the cell that means null, such as NULL, or '' for an empty one." };
+    private readonly Option<string?> _separator = new(
+        "--separator") { Description = "For CSV: the character between cells, or 'tab'. By default, the first lines tell it." };
     private readonly Option<string?> _encoding = new(
-        "--encoding") { Description = "By default UTF-8, UTF-16 with its mark, or windows-1252." };
+        "--encoding") { Description = "The encoding of a file without a byte order mark, such as windows-1252; by default UTF-8." };
     private readonly Option<string> _url = GatewayAddress.Option();
     private readonly Option<string?> _decimal =
-        new Option<string?>("--decimal") { Description = "For CSV: the mark before a fraction." }.AcceptOnlyFromAmong("point", "comma");
+        new Option<string?>("--decimal") { Description = "The mark before a fraction." }.AcceptOnlyFromAmong("point", "comma");
+
+    private readonly Option<string?> _durationUnit =
+        new Option<string?>("--duration-unit") { Description = "The unit of a number for a TimeSpan." }
+            .AcceptOnlyFromAmong([.. TimeValues.Units.Keys]);
+
+    private readonly Option<string?> _keys =
+        new Option<string?>("--keys") { Description = "Take doubtful keys as they are, or remove the spaces at their ends." }
+            .AcceptOnlyFromAmong(ImportOptions.ExactKeys, ImportOptions.TrimmedKeys);
 
     private readonly Option<string?> _progress =
         new("--progress") { Description = "The file that keeps the progress; by default FILE.progress.", HelpName = "FILE" };
@@ -31,12 +47,30 @@ internal sealed class ImportCommand(Screen screen)
         var own = new ImportCommand(screen);
         var command = new Command("import", "Stores the rows of a JSON Lines or CSV file as entities or keys. Repeat it to resume.")
         {
-            own._service, own._file, own._format, own._replaces, own._keyColumn, own._skipped, own._decimal, own._dateFormat,
-            own._encoding, own._progress, own._url,
+            own._service, own._file, own._format, own._replaces, own._resets, own._keyColumn, own._keys, own._skipped, own._decimal,
+            own._dateFormat, own._firstYear, own._durationUnit, own._null, own._separator, own._encoding, own._progress, own._url,
         };
         command.SetAction(own.RunAsync);
         return command;
     }
+
+    private static string? FindFlaw(ImportOptions options, string? separator) => options switch
+    {
+        { DateFormat: { } format } when !"dMy".All(format.Contains) =>
+            $"--date-format '{format}' needs d for the day, M for the month and y for the year, as in d/M/yyyy",
+        { DateFormat: { } format, FirstYear: null } when !format.Contains("yyy", StringComparison.Ordinal) =>
+            $"--date-format '{format}' has years without a century. Say the earliest year that they can mean, such as --first-year 1950",
+        { FirstYear: < 1 or > 9900 } => "--first-year must be 1 to 9900",
+        { Separator: null } when separator is not null => $"--separator '{separator}' must be 'tab' or one sign of ASCII, such as ';'",
+        _ => null,
+    };
+
+    private static char? ReadSeparator(string? text) => text switch
+    {
+        "tab" or "\t" or @"\t" => '\t',
+        [>= ' ' and <= '~' and not '"' and var sign] => sign,
+        _ => null,
+    };
 
     private async Task<int> RunAsync(ParseResult result, CancellationToken cancellation)
     {
@@ -48,11 +82,17 @@ internal sealed class ImportCommand(Screen screen)
             SkippedColumns = result.GetValue(_skipped),
             DecimalMark = result.GetValue(_decimal) switch { "point" => '.', "comma" => ',', _ => null },
             DateFormat = result.GetValue(_dateFormat),
+            FirstYear = result.GetValue(_firstYear),
+            DurationUnit = result.GetValue(_durationUnit),
+            Null = result.GetValue(_null),
+            Keys = result.GetValue(_keys),
+            Resets = result.GetValue(_resets),
+            Separator = ReadSeparator(result.GetValue(_separator)),
             Encoding = result.GetValue(_encoding),
         };
-        if (options.DateFormat is { } format && !"dMy".All(format.Contains))
+        if (FindFlaw(options, result.GetValue(_separator)) is { } flaw)
         {
-            return screen.Refuse($"--date-format '{format}' needs d for the day, M for the month and y for the year, as in d/M/yyyy");
+            return screen.Refuse(flaw);
         }
 
         var progressPath = result.GetValue(_progress) ?? $"{path}.progress";
@@ -81,18 +121,21 @@ internal sealed class ImportCommand(Screen screen)
             return answer.Tell(screen);
         }
 
-        var rows = options.IsCsv ? new CsvImport(file, described.Columns, options).Read() : JsonLines.Read(file, options);
-        var progress = ImportProgress.Load(progressPath) ?? new ImportProgress(file.Hash, options);
+        if (described.Columns is [{ Type: null }, ..])
+        {
+            return screen.Refuse("the gateway has version 1.3.0, and does not tell the types of the members. So this csmr cannot check "
+                + "the rows. Upgrade the servers, or import with csmr 1.3.0");
+        }
+
+        var rows = new RowMaker(file, described.Columns, options);
+        await CheckAsync(rows, file, cancellation);
+        var hash = file.ComputeHash();
+        var progress = ImportProgress.Load(progressPath) ?? new ImportProgress(hash, options);
         var done = progress.Stored + progress.Bad;
-        if (progress.Hash != file.Hash || progress.Options != options)
+        if (progress.Hash != hash || progress.Options != options)
         {
             return screen.Refuse($"an import has stopped after {done} rows, with another file, address or option. Repeat it as it was, "
                 + $"or delete '{progressPath}' to begin with the first row");
-        }
-
-        if (file.IsGuessed)
-        {
-            screen.Tell($"{path} is no UTF-8, and is read as windows-1252. For another encoding, give --encoding.");
         }
 
         if (done > 0)
@@ -100,6 +143,16 @@ internal sealed class ImportCommand(Screen screen)
             screen.Tell($"{path}: going on after {done} rows");
         }
 
-        return await new ImportRun(screen, file, progress, progressPath).RunAsync(rows, cancellation);
+        return await new ImportRun(screen, file, progress, progressPath).RunAsync(rows.Read(), cancellation);
     }
+
+    private Task<bool> CheckAsync(RowMaker rows, RowFile file, CancellationToken cancellation) => ProgressBar.RunAsync(screen, bar =>
+    {
+        rows.Check(count =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            bar.Show(count, file.Part, "rows checked");
+        });
+        return Task.FromResult(true);
+    });
 }

@@ -5,6 +5,12 @@ namespace Csmr.Cli.Rows;
 /// <summary>What the user has said about a file. All of it decides what is stored, so a resumed import needs the same.</summary>
 internal sealed record ImportOptions(string Url, string Service, bool IsCsv, bool Replaces)
 {
+    public const string ExactKeys = "exact";
+    public const string TrimmedKeys = "trim";
+
+    /// <summary>Whether a replacement may lack members.</summary>
+    public bool Resets { get; init; }
+
     public string? KeyColumn { get; init; }
 
     /// <summary>Names with commas between them.</summary>
@@ -13,6 +19,19 @@ internal sealed record ImportOptions(string Url, string Service, bool IsCsv, boo
     public char? DecimalMark { get; init; }
 
     public string? DateFormat { get; init; }
+
+    /// <summary>The first of the hundred years that two digits can mean.</summary>
+    public int? FirstYear { get; init; }
+
+    public string? DurationUnit { get; init; }
+
+    /// <summary>The cell that means null.</summary>
+    public string? Null { get; init; }
+
+    /// <summary><see cref="ExactKeys"/>, <see cref="TrimmedKeys"/> or null.</summary>
+    public string? Keys { get; init; }
+
+    public char? Separator { get; init; }
 
     public string? Encoding { get; init; }
 }

@@ -1,44 +1,140 @@
-using System.Buffers;
-using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
+using Csmr.Machines.Rows;
 
 namespace Csmr.Cli.Rows;
 
-/// <summary>Reads JSON Lines. A line has <c>key</c> and <c>value</c> as in an export, or the key beside the members.</summary>
+/// <summary>
+/// Reads JSON Lines as named values. A line has <c>key</c> and <c>value</c> as in an export, or the key beside the members.
+/// </summary>
 internal static class JsonLines
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 48 };
 
-    public static IEnumerable<FileRow> Read(RowFile file, ImportOptions options)
+    /// <summary>Lists the lines that are not empty.</summary>
+    /// <exception cref="RowFileException">A line is too long or has a bad byte, or the file is one list.</exception>
+    public static IEnumerable<NamedRow> Read(RowFile file, ClassColumns columns, string keyName)
     {
-        using var text = file.Open();
-        for (var number = 1L; text.ReadLine() is { } line; number++)
+        var isFirst = true;
+        foreach (var (number, line) in Split(file))
         {
-            if (!string.IsNullOrWhiteSpace(line))
+            var text = line.TrimStart('\ufeff');
+            if (string.IsNullOrWhiteSpace(text))
             {
-                yield return Read(number, line.TrimStart('\ufeff'), options.KeyColumn ?? RowFormat.KeyColumn, options.SkippedColumns);
+                continue;
             }
+
+            if (isFirst && text.AsSpan().TrimStart() is ['[', ..])
+            {
+                throw new RowFileException($"{file.Path}:{number}: the file is a list. Give each object a line of its own: jq -c '.[]'");
+            }
+
+            isFirst = false;
+            yield return Read(number, text, columns, keyName);
         }
     }
 
-    private static FileRow Read(long number, string line, string keyMember, string? skipped)
+    // ReadLine has no limit.
+    private static IEnumerable<(long Number, string Text)> Split(RowFile file)
+    {
+        using var text = file.Open();
+        var buffer = new char[1 << 14];
+        var line = new StringBuilder();
+        var number = 1L;
+        var isAfterReturn = false;
+        while (Fill(text, buffer, file) is { IsEmpty: false } rest)
+        {
+            while (rest.Span.IndexOfAny('\r', '\n') is >= 0 and var end)
+            {
+                if (end > 0 || !isAfterReturn || rest.Span[0] != '\n')
+                {
+                    yield return (number, Take(line.Append(rest[..end]), number++, file));
+                }
+
+                isAfterReturn = rest.Span[end] == '\r';
+                rest = rest[(end + 1)..];
+            }
+
+            isAfterReturn &= rest.IsEmpty;
+            RequireRoom(line.Append(rest).Length, number, file);
+        }
+
+        yield return (number, Take(line, number, file));
+    }
+
+    private static ReadOnlyMemory<char> Fill(StreamReader text, char[] buffer, RowFile file)
+    {
+        try
+        {
+            return buffer.AsMemory(0, text.Read(buffer));
+        }
+        catch (DecoderFallbackException cause)
+        {
+            throw file.Refuse(cause);
+        }
+    }
+
+    private static string Take(StringBuilder line, long number, RowFile file)
+    {
+        var text = line.ToString();
+        line.Clear();
+        RequireRoom(Encoding.UTF8.GetByteCount(text), number, file);
+        return text;
+    }
+
+    private static void RequireRoom(int bytes, long number, RowFile file)
+    {
+        if (bytes > RowFile.RowBytesMax)
+        {
+            throw file.RefuseLongRow(number, "Give each object a line of its own");
+        }
+    }
+
+    private static NamedRow Read(long number, string line, ClassColumns columns, string keyName)
     {
         try
         {
             using var document = JsonDocument.Parse(line, Strict);
             var row = document.RootElement;
-            return row.ValueKind == JsonValueKind.Object && row.TryGetProperty(keyMember, out var key)
-                && key.ValueKind is JsonValueKind.String or JsonValueKind.Number
-                ? new FileRow(number, Write(row, keyMember, key.ToString(), skipped))
-                : new FileRow(number, null, $"The line must be an object with a text in '{keyMember}'. --key-column names another member.");
+            if (FindKey(row, keyName) is not { } name
+                || row.GetProperty(name).ValueKind is not (JsonValueKind.String or JsonValueKind.Number))
+            {
+                var problem = $"The line must be an object with a text in '{keyName}'. --key-column names another member.";
+                return new NamedRow(number) { Problem = problem };
+            }
+
+            var key = new NamedValue(name, ValueForm.Text, row.GetProperty(name).ToString(), IsExact: false);
+            return name == RowFormat.KeyColumn && IsWrapped(row, columns)
+                ? ReadWrapped(number, row, key, columns.IsStore)
+                : new NamedRow(number) { Key = key, Members = ReadMembers(row, except: name, isStored: columns.IsStore) };
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException)
         {
             var place = cause is JsonException { BytePositionInLine: { } at } ? $" at byte {at + 1}" : "";
-            return new FileRow(
-                number, null, $"The line is no good JSON{place}. Each line must have one whole object, with each member once.");
+            return new NamedRow(number)
+            {
+                Problem = $"The line is no good JSON{place}: {RowNames.Shorten(line.Trim())} "
+                    + "Each line must have one whole object, with each member once.",
+            };
         }
     }
+
+    private static string? FindKey(JsonElement row, string keyName)
+    {
+        if (row.ValueKind != JsonValueKind.Object)
+        {
+            return null;
+        }
+
+        return row.TryGetProperty(keyName, out _)
+            ? keyName
+            : RowNames.Find(keyName, [.. row.EnumerateObject().Select(static one => one.Name)]);
+    }
+
+    // A class may have a member 'value' of its own.
+    private static bool IsWrapped(JsonElement row, ClassColumns columns) => row.TryGetProperty(RowFormat.ValueColumn, out var value)
+        && (value.ValueKind == JsonValueKind.Object || !columns.Own.Contains(RowFormat.ValueColumn))
+        && row.EnumerateObject().All(member => IsOfExport(row, member));
 
     private static bool IsOfExport(JsonElement row, JsonProperty member) => member.NameEquals(RowFormat.KeyColumn)
         || member.NameEquals(RowFormat.ValueColumn)
@@ -46,53 +142,34 @@ internal static class JsonLines
         || ((member.NameEquals("migration") || member.NameEquals(RowFormat.TtlColumn))
             && member.Value.ValueKind == JsonValueKind.Number && member.Value.TryGetInt32(out _));
 
-    private static byte[] Write(JsonElement row, string keyMember, string key, string? skipped)
+    private static NamedRow ReadWrapped(long number, JsonElement row, NamedValue key, bool isStore)
     {
-        var isWrapped = keyMember == RowFormat.KeyColumn && row.TryGetProperty(RowFormat.ValueColumn, out _)
-            && row.EnumerateObject().All(member => IsOfExport(row, member));
-        var others = row.EnumerateObject().Where(member => !member.NameEquals(keyMember));
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(bytes))
+        var value = row.GetProperty(RowFormat.ValueColumn);
+        var isObject = value.ValueKind == JsonValueKind.Object;
+        var isExported = row.TryGetProperty("migration", out var migration);
+        return new NamedRow(number)
         {
-            json.WriteStartObject();
-            json.WriteString(RowFormat.KeyColumn, key);
-            if (!isWrapped)
-            {
-                WriteValue(json, others, skipped);
-            }
-
-            foreach (var member in isWrapped ? others : [])
-            {
-                if (member.NameEquals(RowFormat.ValueColumn) && member.Value.ValueKind == JsonValueKind.Object)
-                {
-                    WriteValue(json, member.Value.EnumerateObject(), skipped);
-                }
-                else
-                {
-                    Write(json, member);
-                }
-            }
-
-            json.WriteEndObject();
-        }
-
-        return bytes.WrittenSpan.ToArray();
+            Key = key with { IsExact = (isStore || isExported) && row.GetProperty(key.Name).ValueKind == JsonValueKind.String },
+            Members = isObject ? ReadMembers(value, except: null, isStored: isStore || isExported) : [],
+            Whole = isObject ? null : new NamedValue(RowFormat.ValueColumn, ValueForm.Json, value.GetRawText()),
+            Migration = isExported ? migration.GetInt32() : null,
+            IsComplete = isExported,
+            TtlSeconds = row.TryGetProperty(RowFormat.TtlColumn, out var seconds) ? seconds.GetInt32() : null,
+            Notes = row.TryGetProperty("notes", out var notes) ? notes.GetRawText() : null,
+        };
     }
 
-    private static void WriteValue(Utf8JsonWriter json, IEnumerable<JsonProperty> members, string? skipped)
+    /// <summary>Lists the members of an object. If they have their stored form, a text needs no second look.</summary>
+    private static List<NamedValue> ReadMembers(JsonElement owner, string? except, bool isStored)
     {
-        json.WriteStartObject(RowFormat.ValueColumn);
-        foreach (var member in members.Where(member => !RowFormat.IsSkipped(member.Name, skipped)))
+        var members = new List<NamedValue>();
+        foreach (var member in owner.EnumerateObject().Where(member => except is null || !member.NameEquals(except)))
         {
-            Write(json, member);
+            members.Add(member.Value.ValueKind == JsonValueKind.String && !isStored
+                ? new NamedValue(member.Name, ValueForm.Text, member.Value.GetString()!)
+                : new NamedValue(member.Name, ValueForm.Json, member.Value.GetRawText()));
         }
 
-        json.WriteEndObject();
-    }
-
-    private static void Write(Utf8JsonWriter json, JsonProperty member)
-    {
-        json.WritePropertyName(member.Name);
-        json.WriteRawValue(JsonMarshal.GetRawUtf8Value(member.Value), skipInputValidation: true);
+        return members;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class ProgressBar(Screen screen, IAnsiConsole? terminal = null, 
     }
 
     /// <summary>Takes the number of rows, and the part of the work that is done if that is known.</summary>
-    public void Show(long rows, double? part)
+    public void Show(long rows, double? part, string unit = "rows")
     {
         if (_sinceShown.Elapsed < _pause)
         {
@@ -33,7 +33,7 @@ internal sealed class ProgressBar(Screen screen, IAnsiConsole? terminal = null, 
         }
 
         _sinceShown.Restart();
-        var line = string.Create(CultureInfo.InvariantCulture, $"{part:P0} {rows:N0} rows").TrimStart();
+        var line = string.Create(CultureInfo.InvariantCulture, $"{part:P0} {rows:N0} {unit}").TrimStart();
         if (bar is null)
         {
             screen.Tell(line);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Csmr.Cli.Rows;
@@ -8,78 +9,93 @@ namespace Csmr.Cli.Rows;
 /// <param name="Problem">Why it is bad.</param>
 internal sealed record FileRow(long Line, byte[]? Json, string? Problem = null);
 
-/// <summary>A file that is imported.</summary>
+/// <summary>A file that is imported. It has the encoding of its byte order mark, or else the named one, or else UTF-8.</summary>
 internal sealed class RowFile : IDisposable
 {
-    private const int Western = 1252;
+    /// <summary>The most bytes of a row, in UTF-8. It limits the memory of an import.</summary>
+    public const int RowBytesMax = 8 << 20;
 
     private readonly FileStream _stream;
-    private readonly Encoding _encoding;
+    private readonly int _codePage;
 
-    /// <summary>Reads it through once, for its hash and its encoding.</summary>
-    /// <exception cref="RowFileException">Its encoding is not known.</exception>
+    /// <summary>Opens it.</summary>
+    /// <exception cref="RowFileException">It is a pipe, or the encoding is not known.</exception>
     public RowFile(string path, string? encoding)
     {
+        _codePage = FindCodePage(encoding ?? "utf-8");
         Path = path;
         _stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1 << 16);
-        try
-        {
-            var scan = _stream.CanSeek
-                ? ByteScan.Of(_stream)
-                : throw new RowFileException($"'{path}' is no file, so the import could not be resumed. Save the rows first");
-            Hash = scan.Hash;
-            _encoding = encoding is null ? Detect(scan) : Find(encoding);
-        }
-        catch
+        if (!_stream.CanSeek)
         {
             _stream.Dispose();
-            throw;
+            throw new RowFileException($"'{path}' is no file, so the import could not be resumed. Save the rows first");
+        }
+
+        // After a mark, this reader would replace bad bytes. So it only tells the encoding.
+        using var reader = new StreamReader(_stream, Encoding.Latin1, detectEncodingFromByteOrderMarks: true, leaveOpen: true);
+        reader.Peek();
+        HasByteOrderMark = reader.CurrentEncoding.CodePage != Encoding.Latin1.CodePage;
+        if (HasByteOrderMark)
+        {
+            _codePage = reader.CurrentEncoding.CodePage;
         }
     }
 
     public string Path { get; }
 
-    public string Hash { get; }
-
-    /// <summary>Whether it is taken for Windows-1252, only because it is no UTF-8.</summary>
-    public bool IsGuessed { get; private set; }
+    public bool HasByteOrderMark { get; }
 
     /// <summary>The part that has been read.</summary>
     public double Part => (double)_stream.Position / Math.Max(1, _stream.Length);
 
-    /// <summary>Begins at the start again. A byte order mark comes before the encoding.</summary>
-    public StreamReader Open()
+    public string ComputeHash()
     {
         _stream.Position = 0;
-        return new StreamReader(_stream, _encoding, detectEncodingFromByteOrderMarks: true, 1 << 16, leaveOpen: true);
+        return Convert.ToHexStringLower(SHA256.HashData(_stream));
     }
+
+    /// <summary>Begins at the start again. Give a <see cref="DecoderFallbackException"/> of the reader to <see cref="Refuse"/>.</summary>
+    public StreamReader Open() => Open(DecoderFallback.ExceptionFallback);
+
+    /// <summary>Names a bad byte with its line.</summary>
+    public RowFileException Refuse(DecoderFallbackException cause)
+    {
+        // The reader has decoded ahead, so a second one finds the line. Unicode keeps this character free for such a use.
+        const char Bad = '\ufdd0';
+        using var text = Open(new DecoderReplacementFallback($"{Bad}"));
+        var line = 1L;
+        while (text.Read() is not (-1 or Bad) and var one)
+        {
+            line += one == '\n' || (one == '\r' && text.Peek() != '\n') ? 1 : 0;
+        }
+
+        var bytes = Convert.ToHexString(cause.BytesUnknown ?? []);
+        var cure = HasByteOrderMark ? "" : ", or name the file's encoding, such as --encoding windows-1252";
+        return new RowFileException($"{Path}:{line}: 0x{bytes} is no character of {text.CurrentEncoding.WebName}. Mend it{cure}");
+    }
+
+    public RowFileException RefuseLongRow(long line, string advice) =>
+        new($"{Path}:{line}: a row has more than {RowBytesMax >> 20} MiB. {advice}");
 
     public void Dispose() => _stream.Dispose();
 
-    private static Encoding Find(string name)
+    private static int FindCodePage(string name)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
         try
         {
-            return Encoding.GetEncoding(name);
+            return Encoding.GetEncoding(name).CodePage;
         }
-        catch (ArgumentException)
+        catch (Exception cause) when (cause is ArgumentException or NotSupportedException)
         {
             throw new RowFileException($"there is no encoding '{name}'. Examples are utf-8, utf-16, windows-1252 and shift_jis");
         }
     }
 
-    private Encoding Detect(ByteScan scan)
+    private StreamReader Open(DecoderFallback fallback)
     {
         _stream.Position = 0;
-        if (!scan.HasOtherBytes || (_stream.ReadByte(), _stream.ReadByte()) is (0xff, 0xfe) or (0xfe, 0xff))
-        {
-            return new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-        }
-
-        IsGuessed = true;
-        return scan.HasWideUtf8
-            ? throw new RowFileException($"'{Path}' is UTF-8 only in part. Save it as UTF-8, or name its encoding with --encoding")
-            : CodePagesEncodingProvider.Instance.GetEncoding(Western)!;
+        var encoding = Encoding.GetEncoding(_codePage, EncoderFallback.ExceptionFallback, fallback);
+        return new StreamReader(_stream, encoding, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
     }
 }

@@ -34,11 +34,8 @@ internal static class RowFormat
 
     public static char GetDelimiter(string file) => Path.GetExtension(file).ToUpperInvariant() is ".TSV" ? '\t' : ',';
 
-    // "Placed At" and "placed_at" both mean placedAt.
-    public static bool AreAlike(string? one, string other) =>
-        Simplify(one ?? "").Equals(Simplify(other), StringComparison.OrdinalIgnoreCase);
-
-    public static bool IsSkipped(string name, string? skipped) => skipped?.Split(',').Any(one => AreAlike(one, name)) == true;
+    /// <summary>Whether a database may have written it for null.</summary>
+    public static bool IsNullWord(string cell) => cell is "NULL" or "null" or @"\N";
 
     public static string GetRoute(string service, string end) => $"/v1/cluster/services/{Uri.EscapeDataString(service)}/{end}";
 
@@ -46,9 +43,6 @@ internal static class RowFormat
     public static string Protect(string text) => IsFormula(text) ? $"'{text}" : text;
 
     public static string Unprotect(string cell) => cell is ['\'', ..] && IsFormula(cell) ? cell[1..] : cell;
-
-    private static string Simplify(string name) =>
-        string.Concat(name.Where(static one => !char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff')));
 
     // Apostrophes in front count too, so each text comes back as it was.
     private static bool IsFormula(string text) => text.AsSpan().TrimStart('\'').TrimStart(' ') is

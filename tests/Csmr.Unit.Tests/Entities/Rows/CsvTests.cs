@@ -14,15 +14,15 @@ public sealed class CsvTests : IDisposable
 
     private static readonly ListedColumn[] Columns =
     [
-        new("name", "text", false, null), new("note", "text", true, null), new("price", "number", false, null),
+        new("name", "text", false, null, "String"), new("note", "text", true, null, "String"), new("price", "number", false, null),
         new("isPaid", "bool", false, null), new("placedAt", "time", false, null), new("tags", "json", false, null),
-        new("key", "text", true, null), new("count", "integer", false, null), new("price", "text", false, Before: 1),
+        new("key", "text", true, null, "String"), new("count", "integer", false, null), new("price", "text", false, Before: 1),
     ];
 
     private static readonly string[] Texts =
     [
         "", " ", "007", "12", "true", "null", "=1+1", "+49 30", "-x", "@a", "'=1", "''", "'", "a,b;c", "two\r\nlines", "5\" disk", "\"x\"",
-        "\tx", " =1", "[1]", "Zoë 😀", "a|b", "x ", "a\uffffb",
+        "\tx", " =1", "[1]", "Zoë 😀", "a|b", "x ", "a\uffffb", "NULL", "\\N", "null", "1E+17",
     ];
 
     private readonly TemporaryDirectory _place = new();
@@ -35,11 +35,14 @@ public sealed class CsvTests : IDisposable
     [InlineData("sep=;\r\nkey;name;price;isPaid;placedAt;;\r\no1;Zoë;1.234,5;WAHR;31.01.2030 12:00;;\r\n", "windows-1252")]
     [InlineData("\ufeffOrders of January\r\n\r\nkey\tname\tprice\tisPaid\tplacedAt\r\no1\tZoë\t1 234,5\t1\t31 Jan 2030 12:00 PM", "utf-16")]
     [InlineData("key, name, price, isPaid, placedAt\ro1, Zoë, +01234.5, yes, 2030-01-31T12:00:00\r", "utf-8")]
+    [InlineData("Orders|||\n\nMade|31.01.2030\nkey|name|price|isPaid|placedAt\n||||\no1|Zoë|1234.5|t|2030-1-31 12:00", "utf-8")]
     public void File_AsPeopleSaveIt_GivesTheSameRow(string text, string encoding)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
-        Assert.Equal([Clean], Import(Encoding.GetEncoding(encoding).GetBytes(text), Columns));
+        var options = ImportedFile.Csv with { Encoding = encoding is "windows-1252" ? encoding : null };
+
+        Assert.Equal([Clean], ImportedFile.Read(Encoding.GetEncoding(encoding).GetBytes(text), Columns, options));
     }
 
     [Fact]
@@ -62,14 +65,10 @@ public sealed class CsvTests : IDisposable
             [$"{{\"key\":\"a\",\"value\":{{\"{column}\":{json}}}}}"], Import(Encoding.UTF8.GetBytes($"key,{column}\na,{cell}"), Columns));
 
     [Theory]
-    [InlineData("key,price\n\na,\"1,234\"", "3: '1,234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
-    [InlineData("key;price\na;1.234", "2: '1.234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
-    [InlineData("key\tprice\na\t1.234", "2: '1.234' in column 'price' could be 1234 or 1.234.")]
-    [InlineData("key,count\na,12.000", "2: '12.000' in column 'count' could be 12000 or 12.000.")]
-    [InlineData("key,price\na,12 €", "2: '12 €' in column 'price' is no number.")]
-    [InlineData("key,count\na,1.5", "2: '1.5' in column 'count' is no integer.")]
+    [InlineData("key,price\na,12 €", "2: '12 €' in column 'price' is no number such as 1234.5.")]
+    [InlineData("key,count\na,1.5", "2: '1.5' in column 'count' is no integer such as 1234.")]
     [InlineData("key,count\na,1.23457E+11", "2: '1.23457E+11' in column 'count' may have lost digits.")]
-    [InlineData("key,placedAt\na,01/02/2030", "2: '01/02/2030' in column 'placedAt' is no time such as 2030-01-31 12:00.")]
+    [InlineData("key,placedAt\na,soon", "2: 'soon' in column 'placedAt' is no time such as 2030-01-31 12:00.")]
     [InlineData("key,name\n\"a\nb\",x\nc,Smith, Anna", "4: The row has a cell without a name in the header.")]
     [InlineData("key,name,price\na,cut", "2: The row has 2 cells, and the header has 3.")]
     [InlineData("key,name\na,\"open\nb,x\n", "2: A cell begins with a quote, but does not end with one. The row goes on to line 3.")]
@@ -81,6 +80,7 @@ public sealed class CsvTests : IDisposable
     [InlineData("key,nmae,$migration\na,x,1", "rows.csv:1: the entities have no member 'nmae'")]
     [InlineData("id,name\na,x", "has no header with the column 'key'")]
     [InlineData("key,name,Name\na,x,y", "rows.csv:1: two columns are named 'name'")]
+    [InlineData("id;name\na;x", "Line 1 has the cells 'id', 'name'. Name the key's column with --key-column.")]
     public void Header_ThatDoesNotFit_StopsTheImportBeforeItsFirstRow(string text, string problem) => Assert.Contains(
         problem, Assert.Throws<RowFileException>(() => Import(Encoding.UTF8.GetBytes(text), Columns)).Message, StringComparison.Ordinal);
 
@@ -108,9 +108,10 @@ public sealed class CsvTests : IDisposable
 
         var imported = Import(csv.ToArray(), isOfEntities ? Columns : null);
         Assert.Equal(lines, imported.Select(static row => JsonElement.Parse(row)), JsonElement.DeepEquals);
+        File.WriteAllBytes(_place.Sub("rows.csv"), csv.ToArray());
         using var file = new RowFile(_place.Sub("rows.csv"), encoding: null);
-        var cells = CsvRecords.Read(file, delimiter).SelectMany(static record => record.Cells);
-        Assert.DoesNotContain(cells, static cell => cell?.TrimStart(' ') is ['=' or '+' or '-' or '@' or '\t', ..] and not "-1.234");
+        var cells = CsvRecords.Read(file, delimiter).SelectMany(static record => record.Cells).Select(static cell => cell.Text);
+        Assert.DoesNotContain(cells, static cell => cell.TrimStart(' ') is ['=' or '+' or '-' or '@' or '\t', ..] and not "-1.234");
     }
 
     [Theory]
@@ -145,7 +146,7 @@ public sealed class CsvTests : IDisposable
 
         CsvExport.Write(input, csv, ',', static _ => { }, Columns);
 
-        Assert.Equal("\ufeffkey,name,note,tags,$migration,$texts\r\na,12,,12,1,tags\r\n", Encoding.UTF8.GetString(csv.ToArray()));
+        Assert.Equal("\ufeffkey,name,note,tags,$migration,$texts\r\na,\"12\",,\"12\",1,tags\r\n", Encoding.UTF8.GetString(csv.ToArray()));
     }
 
     [Fact]
@@ -158,12 +159,6 @@ public sealed class CsvTests : IDisposable
         ["""{"key":"a","value":{"name":"x"}}"""],
         Import([.. "key,Remarks,name,price\na,late,x,ten"u8], Columns, skipped: "Remarks,price"));
 
-    private string[] Import(byte[] bytes, ListedColumn[]? columns, string? skipped = null)
-    {
-        File.WriteAllBytes(_place.Sub("rows.csv"), bytes);
-        using var file = new RowFile(_place.Sub("rows.csv"), encoding: null);
-        var options = new ImportOptions("", "", IsCsv: true, Replaces: false) { SkippedColumns = skipped };
-        var rows = new CsvImport(file, columns, options).Read();
-        return [.. rows.Select(static row => row.Json is null ? $"{row.Line}: {row.Problem}" : Encoding.UTF8.GetString(row.Json))];
-    }
+    private static string[] Import(byte[] bytes, ListedColumn[]? columns, string? skipped = null) =>
+        ImportedFile.Read(bytes, columns, ImportedFile.Csv with { SkippedColumns = skipped });
 }

@@ -38,13 +38,39 @@ public sealed class ImportCommandTests : IDisposable
         Assert.EndsWith("""{"rows":[{"key":"a","value":{"name":"x"}}]}""", requests[1], StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task DateFormat_WithMinutesForTheMonth_IsRefused()
+    [Theory]
+    [InlineData("--date-format", "dd/mm/yyyy", "M for the month")]
+    [InlineData("--date-format", "M/d/yy", "--first-year 1950")]
+    [InlineData("--separator", ";;", "one sign of ASCII")]
+    public async Task Option_ThatIsUnclear_IsRefused(string option, string value, string problem)
     {
-        var (code, _, error, _) = await ImportAsync("", [], "--date-format", "dd/mm/yyyy");
+        var (code, _, error, _) = await ImportAsync("", [], option, value);
 
         Assert.Equal(ExitCode.Usage, code);
-        Assert.Contains("M for the month", error, StringComparison.Ordinal);
+        Assert.Contains(problem, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task File_WithAnAmbiguousLastRow_SendsNoRow()
+    {
+        var rows = string.Concat(Enumerable.Range(0, 2500).Select(static row => $"{{\"key\":\"k{row}\",\"a\":1}}\n"));
+
+        var (code, _, error, requests) = await ImportAsync(rows + """{"key":"r1 ","a":1}""", [Columns]);
+
+        Assert.Equal((ExitCode.Usage, 1), (code, requests.Count));
+        Assert.Contains("rows.jsonl:2501: 'r1 ' in column 'key' has a space at an end", error, StringComparison.Ordinal);
+        Assert.False(File.Exists(_place.Sub("rows.jsonl.progress")));
+    }
+
+    [Fact]
+    public async Task Gateway_ThatTellsNoTypes_IsNamedAsTooOld()
+    {
+        var columns = ("200 OK", """{"service":"store","columns":[{"name":"a","kind":"text","isNullable":false}]}""");
+
+        var (code, _, error, _) = await ImportAsync("""{"key":"k","a":"8"}""", [columns]);
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.Contains("Upgrade the servers, or import with csmr 1.3.0", error, StringComparison.Ordinal);
     }
 
     private async Task<(int Code, string Output, string Error, IReadOnlyList<string> Requests)> ImportAsync(
