@@ -29,6 +29,9 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
             .DistinctBy(static router => string.Join(' ', router.Groups)),
     ];
 
+    /// <summary>The <see cref="Row.Class"/> of the rows that come next.</summary>
+    public string? Class { get; set; }
+
     /// <summary>Returns null, or why the row cannot be stored.</summary>
     public string? TryAdd(string? key, JsonElement value, int? migration, long? ttlSeconds, JsonElement? notes)
     {
@@ -49,7 +52,7 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
         }
 
         var noted = notes is { ValueKind: JsonValueKind.Object } given ? JsonMarshal.GetRawUtf8Value(given).ToArray() : [];
-        var row = new Row(key, json) { Migration = migration, TtlSeconds = ttlSeconds, Notes = noted };
+        var row = new Row(key, json) { Migration = migration, TtlSeconds = ttlSeconds, Notes = noted, Class = Class };
         var flaw = ((IRowStore)groups[0].Machine).TryMakeUpdate(row, replaces, groups[0].Settings, out var update);
         if (update is not null)
         {

@@ -12,8 +12,8 @@ public sealed record ColumnsAnswer([property: JsonRequired] string Service, IRea
 /// </summary>
 public sealed record ListedColumn(string Name, string Kind, bool IsNullable, int? Before, string? Type = null);
 
-/// <summary>A line of an export.</summary>
-public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds, JsonElement? Notes);
+/// <summary>A line of an export. <c>Class</c> describes the class that has written it, and the rows behind it.</summary>
+public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds, JsonElement? Notes, string? Class = null);
 
 public sealed record ImportRequest([property: JsonRequired] IReadOnlyList<ImportedRow?> Rows, bool Replace)
 {

@@ -29,6 +29,9 @@ internal sealed class ClassColumns
     /// <summary>The members that the class has at present.</summary>
     public HashSet<string> Own { get; }
 
+    /// <summary>Whether the file describes its class. The gateway then knows which of its unknown members were stored.</summary>
+    public bool IsDescribed { get; set; }
+
     public bool IsSkipped(string name) => _skipped.Count > 0 && _skipped.Contains(RowNames.Simplify(name));
 
     /// <summary>Returns the stored name of a member, of a removed one or of a migration's parameter; null if there is none.</summary>
@@ -59,7 +62,8 @@ internal sealed class ClassColumns
             return new ListedColumn(name, "json", IsNullable: false, Before: null);
         }
 
-        return FindName(name) is { } stored ? Array.Find(_byName[stored], Fits) : null;
+        var known = FindName(name) is { } stored ? Array.Find(_byName[stored], Fits) : null;
+        return known is null && IsDescribed ? new ListedColumn(name, "json", IsNullable: true, Before: null, RowColumn.Removed) : known;
 
         // Only an export has rows that are older than the class.
         bool Fits(ListedColumn one) => one.Type == RowColumn.Removed ? passed is not null : one.Before is null || one.Before > passed;

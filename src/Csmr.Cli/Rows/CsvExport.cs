@@ -64,7 +64,7 @@ internal static class CsvExport
         bool Holds(string member, Func<ListedColumn, bool> rule) => columns.Contains(member) && columns[member].All(rule);
     }
 
-    private static string NameOwn(string name) => name is "migration" or "notes" ? $"${name}" : name;
+    private static string NameOwn(string name) => name is "migration" or "notes" or "class" ? $"${name}" : name;
 
     private static string NameMember(string name) =>
         name.Equals(RowFormat.KeyColumn, StringComparison.OrdinalIgnoreCase)

@@ -24,6 +24,7 @@ internal sealed class CsvImport
     private readonly int _migration;
     private readonly int _ttl;
     private readonly int _notes;
+    private readonly int _class;
     private readonly int _missing;
     private readonly int _texts;
     private readonly int _nulls;
@@ -45,6 +46,8 @@ internal sealed class CsvImport
         var ofEntities = columns.IsStore ? [] : _names;
         _migration = Array.IndexOf(ofEntities, MigrationColumn);
         _notes = Array.IndexOf(ofEntities, NotesColumn);
+        _class = Array.IndexOf(ofEntities, ClassColumn);
+        columns.IsDescribed = _class >= 0 && !columns.IsSkipped(ClassColumn);
         _missing = Array.IndexOf(ofEntities, MissingColumn);
         _texts = Array.IndexOf(ofEntities, TextsColumn);
         _nulls = Array.IndexOf(ofEntities, NullsColumn);
@@ -52,7 +55,7 @@ internal sealed class CsvImport
             || (columns.IsStore && file.HasByteOrderMark && _names is [KeyColumn, ValueColumn] or [KeyColumn, ValueColumn, TtlColumn]);
         int[] others =
         [
-            .. Enumerable.Range(0, _names.Length).Except([_key, _migration, _ttl, _notes, _missing, _texts, _nulls])
+            .. Enumerable.Range(0, _names.Length).Except([_key, _migration, _ttl, _notes, _class, _missing, _texts, _nulls])
                 .Where(at => _names[at].Length > 0 && !columns.IsSkipped(_names[at])),
         ];
         _value = columns.IsStore && others is [var only] && RowNames.AreAlike(_names[only], ValueColumn) ? only : -1;
@@ -155,6 +158,7 @@ internal sealed class CsvImport
             Migration = passed,
             TtlSeconds = seconds,
             Notes = notes,
+            Class = _class >= 0 && !cells[_class].IsBlank ? cells[_class].Text : null,
         };
 
         static CsvCell Trim(CsvCell cell) => cell.IsQuoted ? cell : cell with { Text = cell.Text.Trim() };

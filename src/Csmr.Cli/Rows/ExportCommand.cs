@@ -131,6 +131,7 @@ internal sealed class ExportCommand(Screen screen)
             throw new RowFileException($"{path} has no entities or kv named '{service}'. It has: {string.Join(", ", services)}");
         }
 
+        var toRows = CheckpointRows.BeginExport(head.Groups.First(one => one.Service == service).Machine, head.CreatedAtMs);
         var read = 0.0;
         var total = new FileInfo(path).Length;
         try
@@ -139,9 +140,9 @@ internal sealed class ExportCommand(Screen screen)
             {
                 cancellation.ThrowIfCancellationRequested();
                 var items = group.Service == service ? Replication.Machine.StateCut.ReadItems(part) : [];
-                foreach (var line in CheckpointRows.ToLines(group.Machine, items, head.CreatedAtMs))
+                foreach (var row in toRows(items))
                 {
-                    lines.Write(line);
+                    lines.Write(row.ToLine());
                     _rows++;
                 }
 

@@ -129,6 +129,14 @@ internal sealed class ImportCommand(Screen screen)
 
         var rows = new RowMaker(file, described.Columns, options);
         await CheckAsync(rows, file, cancellation);
+        foreach (var one in rows.Classes)
+        {
+            if (await ImportRun.TryClassAsync(screen, options, one, cancellation) is { } refusal)
+            {
+                return refusal.Tell(screen);
+            }
+        }
+
         var hash = file.ComputeHash();
         var progress = ImportProgress.Load(progressPath) ?? new ImportProgress(hash, options);
         var done = progress.Stored + progress.Bad;

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text;
+using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Cli.Commands;
 
@@ -19,6 +21,16 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     private ImportProgress _progress = progress;
+
+    /// <summary>Asks whether the rows of a class would fit. A row without a key stores nothing. Returns null, or the refusal.</summary>
+    public static async Task<GatewayAnswer?> TryClassAsync(
+        Screen screen, ImportOptions options, string described, CancellationToken cancellation)
+    {
+        var body = Pack([new FileRow(0, [.. """{"key":null}"""u8], null) { Class = described }], replaces: false);
+        var request = GatewayRequest.Post(RowFormat.GetRoute(options.Service, "rows"), null) with { Json = body };
+        var (answer, result) = await Gateway.AskAsync<ImportAnswer>(screen, options.Url, request, cancellation);
+        return result is null ? answer : null;
+    }
 
     public async Task<int> RunAsync(IEnumerable<FileRow> rows, CancellationToken cancellation)
     {
@@ -125,12 +137,13 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         body.Write(replaces ? """{"replace":true,"rows":["""u8 : """{"rows":["""u8);
         foreach (var (at, row) in rows.Index())
         {
-            if (at > 0)
+            body.Write(at > 0 ? ",{"u8 : "{"u8);
+            if (row.Class is not null && (at == 0 || row.Class != rows[at - 1].Class))
             {
-                body.Write(","u8);
+                body.Write(Encoding.UTF8.GetBytes($"\"class\":\"{JsonEncodedText.Encode(row.Class)}\","));
             }
 
-            body.Write(row.Json);
+            body.Write(row.Json.AsSpan(1));
         }
 
         body.Write("]}"u8);

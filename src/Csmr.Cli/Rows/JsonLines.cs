@@ -138,7 +138,7 @@ internal static class JsonLines
 
     private static bool IsOfExport(JsonElement row, JsonProperty member) => member.NameEquals(RowFormat.KeyColumn)
         || member.NameEquals(RowFormat.ValueColumn)
-        || (member.NameEquals("notes") && row.TryGetProperty("migration", out _))
+        || ((member.NameEquals("notes") || member.NameEquals("class")) && row.TryGetProperty("migration", out _))
         || ((member.NameEquals("migration") || member.NameEquals(RowFormat.TtlColumn))
             && member.Value.ValueKind == JsonValueKind.Number && member.Value.TryGetInt32(out _));
 
@@ -156,6 +156,7 @@ internal static class JsonLines
             IsComplete = isExported,
             TtlSeconds = row.TryGetProperty(RowFormat.TtlColumn, out var seconds) ? seconds.GetInt32() : null,
             Notes = row.TryGetProperty("notes", out var notes) ? notes.GetRawText() : null,
+            Class = row.TryGetProperty("class", out var described) ? described.ToString() : null,
         };
     }
 

@@ -50,4 +50,7 @@ internal sealed record NamedRow(long Line)
 
     /// <summary>JSON.</summary>
     public string? Notes { get; init; }
+
+    /// <inheritdoc cref="RowFormat.ClassColumn"/>
+    public string? Class { get; init; }
 }

@@ -7,7 +7,11 @@ namespace Csmr.Cli.Rows;
 /// <param name="Line">The line in which it begins, from 1.</param>
 /// <param name="Json">Null if it is bad.</param>
 /// <param name="Problem">Why it is bad.</param>
-internal sealed record FileRow(long Line, byte[]? Json, string? Problem = null);
+internal sealed record FileRow(long Line, byte[]? Json, string? Problem = null)
+{
+    /// <summary>The description of the class that has written it; null if the file has none.</summary>
+    public string? Class { get; init; }
+}
 
 /// <summary>A file that is imported. It has the encoding of its byte order mark, or else the named one, or else UTF-8.</summary>
 internal sealed class RowFile : IDisposable

@@ -11,6 +11,9 @@ internal static class RowFormat
     public const string TtlColumn = "ttlSeconds";
     public const string NotesColumn = "$notes";
 
+    /// <summary>It describes the class that has written a row and those below it.</summary>
+    public const string ClassColumn = "$class";
+
     /// <summary>It names the empty cells of a row that are no nulls: the stored state lacks these members.</summary>
     public const string MissingColumn = "$missing";
 

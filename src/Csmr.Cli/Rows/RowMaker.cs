@@ -39,6 +39,9 @@ internal sealed partial class RowMaker
         _values = new CellValues(_mark, new TimeValues(options));
     }
 
+    /// <summary>After <see cref="Check"/>: the descriptions of classes in the file, in its order.</summary>
+    public List<string> Classes { get; } = [];
+
     /// <summary>Whether a key may not be what its author meant: a spreadsheet saves a long number as 1.23457E+11.</summary>
     public static bool IsDoubtful(string key) => HasSpaces(key) || RoundedNumber().IsMatch(key);
 
@@ -47,8 +50,13 @@ internal sealed partial class RowMaker
     public void Check(Action<long> read)
     {
         var count = 0L;
-        foreach (var _ in Read())
+        foreach (var row in Read())
         {
+            if (row.Class is { } described && !Classes.Contains(described))
+            {
+                Classes.Add(described);
+            }
+
             read(++count);
         }
 
@@ -60,13 +68,22 @@ internal sealed partial class RowMaker
     {
         var bytes = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(bytes, Unescaped);
+
+        // A spreadsheet may have sorted the row with the description down.
+        var described = Classes.FirstOrDefault();
         foreach (var row in _rows)
         {
+            if (row.Class is not null && !_columns.IsStore && !_columns.IsSkipped(ClassColumn))
+            {
+                described = row.Class;
+                _columns.IsDescribed = true;
+            }
+
             json.Reset();
             bytes.ResetWrittenCount();
             var problem = row.Problem ?? TryWrite(row, json);
             json.Flush();
-            yield return new FileRow(row.Line, problem is null ? bytes.WrittenSpan.ToArray() : null, problem);
+            yield return new FileRow(row.Line, problem is null ? bytes.WrittenSpan.ToArray() : null, problem) { Class = described };
         }
     }
 

@@ -8,15 +8,19 @@ public interface IRowStore
     /// <summary>The members of a row; null if its value is any JSON.</summary>
     IEnumerable<RowColumn>? Columns { get; }
 
-    /// <summary>Reads the items of a checkpoint.</summary>
-    /// <param name="items">The items.</param>
-    /// <param name="atMs">The time of the checkpoint.</param>
-    IEnumerable<Row> ReadRows(IEnumerable<StateItem> items, long atMs);
+    /// <summary>Makes a reader for the items of a checkpoint of a certain time.</summary>
+    RowReader BeginExport(long atMs);
+
+    /// <summary>G14: tells why no row of an export with this <see cref="Row.Class"/> can be stored; null if they may.</summary>
+    string? FindMisfit(string described);
 
     /// <summary>Makes the update that stores a row. Its result is false if the key exists and stays. Any thread may call it.</summary>
     /// <returns>Null, or why the row cannot be stored.</returns>
     string? TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update);
 }
+
+/// <summary>Makes rows of the next part of a checkpoint.</summary>
+public delegate IEnumerable<Row> RowReader(IEnumerable<StateItem> items);
 
 /// <summary>A member of an entity, for a file that has only texts.</summary>
 /// <param name="Name">Its stored name.</param>
@@ -39,6 +43,9 @@ public sealed record Row(string Key, ReadOnlyMemory<byte> Json)
     /// <summary>For an entity: what its JSON cannot say, such as shared objects and comparers. It is JSON too, or empty.</summary>
     public ReadOnlyMemory<byte> Notes { get; init; }
 
+    /// <summary>For an entity: the packed description of the class that has written it. An export has it once for all following rows.</summary>
+    public string? Class { get; init; }
+
     /// <summary>For a value that expires: its remaining time.</summary>
     public long? TtlSeconds { get; init; }
 
@@ -56,6 +63,11 @@ public sealed record Row(string Key, ReadOnlyMemory<byte> Json)
         if (!Notes.IsEmpty)
         {
             line.Member("notes").Raw(Notes.Span);
+        }
+
+        if (Class is not null)
+        {
+            line.Member("class").Text(Class);
         }
 
         if (TtlSeconds is { } seconds)

@@ -17,7 +17,9 @@ public sealed class KvMachineType : IStateMachineType, IRowStore
 
     IEnumerable<RowColumn>? IRowStore.Columns => null;
 
-    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => KvRows.Read(items, atMs);
+    RowReader IRowStore.BeginExport(long atMs) => items => KvRows.Read(items, atMs);
+
+    string? IRowStore.FindMisfit(string described) => null;
 
     string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
         KvRows.TryMakeUpdate(row, replaces, settings, out update);

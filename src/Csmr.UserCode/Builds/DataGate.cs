@@ -50,6 +50,9 @@ internal sealed class DataGate : IDataGate
 
     public bool NeedsItems { get; private set; } = true;
 
+    /// <summary>The names that a described state may have at its top.</summary>
+    public IReadOnlySet<string> StoredNames { get; private set; } = new HashSet<string>();
+
     public string? Find(ref StateItem item)
     {
         if (item.Key is null)
@@ -78,14 +81,14 @@ internal sealed class DataGate : IDataGate
     /// <exception cref="JsonException">The bytes are no description.</exception>
     public void Use(ReadOnlySpan<byte> described)
     {
-        if (!described.SequenceEqual(_described))
+        if (_earlier is null || !described.SequenceEqual(_described))
         {
             _described = described.ToArray();
             Use(ClassDescription.Read(described));
         }
     }
 
-    /// <summary>Judges the members of a state that is not stored in a cluster, such as a row of a file.</summary>
+    /// <summary>Judges the members of a state that is not stored in a cluster, such as a row of a file. Any thread may call it.</summary>
     public string? FindInMembers(JsonElement state, int passed) =>
         _next.FindLostMigration([passed]) ?? (NeedsItems || passed != _earlier?.LastMigration ? _values.Find(state, passed) : null);
 
@@ -103,6 +106,7 @@ internal sealed class DataGate : IDataGate
     {
         var comparison = new BuildComparison(earlier, _next);
         _earlier = earlier;
+        StoredNames = earlier.ListStoredNames();
         _values = new StoredValues(earlier, _next);
         _mayComputeOtherwise = ComputedCode.FindChange(earlier, _next) is not null;
         Misfit = comparison.Find(_isCalledByWorkflows);

@@ -176,7 +176,9 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     bool IComparedBuild.MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows) =>
         earlier is EntityType entity && Migrations.Last > entity.Migrations.Last && FindMisfit(entity, isCalledByWorkflows) is null;
 
-    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => EntityRows.Read(items);
+    RowReader IRowStore.BeginExport(long atMs) => new ExportedRows().Read;
+
+    string? IRowStore.FindMisfit(string described) => Rows.Gates.FindMisfit(described);
 
     string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
         Rows.TryMakeUpdate(row, replaces, out update);
@@ -185,7 +187,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     public IEnumerable<(bool IsEntity, string? Flaw)> CheckItems(IDataGate gate, IEnumerable<StateItem> items) => items.Select(item =>
     {
         var refusal = gate.Find(ref item);
-        if (EntityRows.Read([item]).FirstOrDefault() is not { } row)
+        if (ExportedRows.ReadStates([item]).FirstOrDefault() is not { } row)
         {
             return (false, refusal);
         }

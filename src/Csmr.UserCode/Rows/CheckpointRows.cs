@@ -13,11 +13,7 @@ public static class CheckpointRows
     public static bool MayHaveRows(string machine) =>
         machine != Receiver.Workflow && ShippedMachines.Catalog.Find(machine) is null or IRowStore;
 
-    /// <summary>Makes JSON Lines of some items.</summary>
-    /// <exception cref="WireFormatException">They are of another machine.</exception>
-    public static IEnumerable<byte[]> ToLines(string machine, IEnumerable<StateItem> items, long atMs)
-    {
-        var rows = ShippedMachines.Catalog.Find(machine) is IRowStore store ? store.ReadRows(items, atMs) : EntityRows.Read(items);
-        return rows.Select(static row => row.ToLine());
-    }
+    /// <summary>Makes a reader. It throws <see cref="WireFormatException"/> if the items are of another machine.</summary>
+    public static RowReader BeginExport(string machine, long atMs) =>
+        ShippedMachines.Catalog.Find(machine) is IRowStore store ? store.BeginExport(atMs) : new ExportedRows().Read;
 }

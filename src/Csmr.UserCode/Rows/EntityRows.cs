@@ -4,7 +4,6 @@ using System.Text.Json.Serialization.Metadata;
 using Csmr.Machines.Messages;
 using Csmr.Machines.Rows;
 using Csmr.States;
-using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.Migrations;
@@ -37,22 +36,7 @@ internal sealed class EntityRows(EntityType type)
     public Value Stamp { get; } = Value.Of(Convert.ToHexStringLower(
         SHA256.HashData([.. type.MemberHashes, .. Encoding.UTF8.GetBytes(DescribeMarks(type))]), 0, 8));
 
-    /// <summary>It needs no class, so it also reads a checkpoint without a server.</summary>
-    public static IEnumerable<Row> Read(IEnumerable<StateItem> items)
-    {
-        var store = new EntityStore { States = { Revision = long.MaxValue } };
-        foreach (var item in items.Where(static item => item.Key is not null && !OutboxCodec.IsMessage(item)))
-        {
-            store.Take(item);
-            var (json, notes) = store.Find(item.Key!)!.Value;
-            store.Forget(item.Key!);
-            yield return new Row(item.Key!, StateMarks.Remove(json.Span).ToArray())
-            {
-                Migration = StateMarks.ReadMigration(json.Span),
-                Notes = notes,
-            };
-        }
-    }
+    public ImportGates Gates { get; } = new(type);
 
     /// <inheritdoc cref="IRowStore.TryMakeUpdate"/>
     public string? TryMakeUpdate(Row row, bool replaces, out Invocation? update)
@@ -137,7 +121,12 @@ internal sealed class EntityRows(EntityType type)
             return "The value must be an object with the members of the class, and an entity has no 'ttlSeconds'.";
         }
 
-        if ((RowWalk.TryWrite(type, _shapes, row, probes: false, out var json) ?? FindRename(row)) is { } flaw)
+        if (Gates.Find(row) is { } misfit)
+        {
+            return misfit;
+        }
+
+        if (RowWalk.TryWrite(type, _shapes, row, probes: false, out var json) is { } flaw)
         {
             return flaw;
         }
@@ -150,12 +139,6 @@ internal sealed class EntityRows(EntityType type)
         return RowWalk.TryWrite(type, _shapes, row, probes: true, out var probed)
             ?? (probed.AsSpan().SequenceEqual(json) ? failure : TryRun(row, probed, out state));
     }
-
-    // The walk keeps the unknown members inside an exported row.
-    private string? FindRename(Row row) =>
-        row.Migration == type.Migrations.Last && Renames.Find(row.Value, type.Class, type.Exact.Types) is { } rename
-            ? $"A member seems misspelt or renamed. {rename}"
-            : null;
 
     /// <summary>Reads a state with the class, migrates it and writes it. Returns null, or why that has failed.</summary>
     private string? TryRun(Row row, byte[] json, out EntityBytes state)

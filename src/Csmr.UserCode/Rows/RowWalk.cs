@@ -25,9 +25,11 @@ namespace Csmr.UserCode.Rows;
 /// one. That finds the value for the message. It also tells whether a converter wants <c>4711</c> as a text, which no cell of CSV shows.
 /// </para>
 /// </summary>
-internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool isExported, bool probes, Utf8JsonWriter json)
+internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row, bool probes, Utf8JsonWriter json)
 {
     private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private bool IsExported => row.Migration is not null;
 
     /// <summary>Returns null, or why the row cannot be stored.</summary>
     public static string? TryWrite(EntityType type, RowShapes shapes, Row row, bool probes, out byte[] state)
@@ -35,7 +37,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool is
         var bytes = new ArrayBufferWriter<byte>(row.Json.Length + 64);
         using var json = new Utf8JsonWriter(bytes, Unescaped);
         using var given = JsonDocument.Parse(row.Json);
-        var walk = new RowWalk(type, shapes, isExported: row.Migration is not null, probes, json);
+        var walk = new RowWalk(type, shapes, row, probes, json);
         json.WriteStartObject();
         var flaw = walk.WriteMembers(given.RootElement, shapes.OfEntity(row.Migration ?? type.Migrations.Last), mark: null, isTop: true);
         json.Flush();
@@ -100,7 +102,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool is
         if (value.ValueKind == JsonValueKind.Null)
         {
             var isPossible = !place.Declared.IsValueType || !probes || shapes.CanRead(place, "null");
-            return place.IsNullable || plain == typeof(JsonElement) || (isExported && isPossible)
+            return place.IsNullable || plain == typeof(JsonElement) || (IsExported && isPossible)
                 ? Copy(value)
                 : new Flaw("", "cannot be null. Give a value, or leave it out.");
         }
@@ -190,7 +192,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool is
         {
             // A value without a name prints as its number.
             var isNamed = Enum.TryParse(declared, text, out var member) && !Int128.TryParse($"{member}", provider: null, out _);
-            return isExported || isNamed || (isFlags && number == 0) ? text : null;
+            return IsExported || isNamed || (isFlags && number == 0) ? text : null;
         }
 
         var names = shapes.ListNames(declared);
@@ -315,7 +317,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool is
 
     private Flaw? FindLack(JsonElement value, Type owner)
     {
-        var lacked = isExported ? null : Array.Find(shapes.ListRequired(owner), name => !Has(name));
+        var lacked = IsExported ? null : Array.Find(shapes.ListRequired(owner), name => !Has(name));
         return lacked is null ? null : Misfit(value, $"It needs the member '{lacked}', which cannot be null.");
 
         bool Has(string name) => value.TryGetProperty(name, out _) || value.EnumerateObject().Any(one => RowNames.AreAlike(one.Name, name));
@@ -340,7 +342,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, bool is
         {
             // A state keeps the members that its class has lost. --skip-columns reaches only those at the top.
             var isOwn = shape.Members.ContainsKey(given);
-            if (!isOwn && isExported && (!isTop || shape.Removed.Contains(given)))
+            if (!isOwn && IsExported && (!isTop || shape.Removed.Contains(given) || type.Rows.Gates.IsStored(row, given)))
             {
                 json.WritePropertyName(given);
                 return Copy(inner);

@@ -37,12 +37,19 @@ internal sealed record ClassDescription
 
     public PayloadShape[] Payloads { get; init; } = [];
 
+    /// <summary>In an export: the members that its states have at their top, although the class has lost them.</summary>
+    public string[]? Leftovers { get; init; }
+
     [JsonIgnore]
     public int LastMigration => Migrations is [.., var last] ? last.Number : 0;
 
     /// <exception cref="JsonException">The bytes are no description.</exception>
     public static ClassDescription Read(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize<ClassDescription>(json, Format) is { State: not null } read ? read : throw new JsonException();
+
+    /// <summary>Lists the names that a state may have at its top.</summary>
+    public HashSet<string> ListStoredNames() =>
+        [.. State.Members.Concat(Migrations.SelectMany(static one => one.Taken)).Select(static one => one.Name), .. Leftovers ?? []];
 
     public byte[] Write() => JsonSerializer.SerializeToUtf8Bytes(this, Format);
 

@@ -18,19 +18,22 @@ public sealed class OldDataTests
         expose: [bills]
         """;
 
+    private const string Removes = """[Entity, RemovedMembers("note", "gone")]""";
     private const string Lack = "It lacks 'rate' of Bill, whose initial value was 19 and is 21";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task ChangedInitializer_IsRefusedByRolloutRestoreAndCheck_WhileAnEntityLacksTheMember()
+    public async Task ChangedInitializer_IsRefusedOnEachWay_WhileAnEntityLacksTheMember()
     {
-        await using var cluster = await DataCluster.StartAsync(Manifest, Write("", "0"));
+        await using var cluster = await DataCluster.StartAsync(Manifest, Write("string _note = \"12\"; int _gone;", "0"));
         var file = cluster.Sub("lacking.checkpoint");
         await CallAsync(cluster, "issue");
-        await RollOutAsync(cluster, Write("long _rate = 19;", "_rate"));
+        await RollOutAsync(cluster, Write("long _rate = 19;", "_rate").Replace("[Entity]", Removes, StringComparison.Ordinal));
         await cluster.CsmrAsync("checkpoint", "create", "lacking");
         await cluster.CsmrAsync("checkpoint", "download", "lacking", file);
+        await cluster.CsmrAsync("export", "bills", cluster.Sub("lacking.csv"));
+        await cluster.CsmrAsync("export", "bills", cluster.Sub("lacking.jsonl"));
 
         await cluster.RollOutAsync(Write("long _rate = 21;", "_rate"));
         await AwaitStatusAsync(cluster, static (_, status) => status.Contains(Lack, StringComparison.Ordinal));
@@ -43,8 +46,14 @@ public sealed class OldDataTests
         await RollOutAsync(cluster, Write($"long _rate = 21; {Stores}", "_rate"));
         await RequireRefusalAsync(cluster, Lack, "checkpoint", "restore", "lacking", "--yes");
         await cluster.CsmrAsync("checkpoint", "restore", "stored", "--yes");
+        await RequireRefusalAsync(cluster, Lack, "import", "bills", cluster.Sub("lacking.csv"), "--replace", "--reset-missing");
+        await RequireRefusalAsync(cluster, Lack, "import", "bills", cluster.Sub("lacking.jsonl"), "--replace");
+        await cluster.CsmrAsync("export", "bills", cluster.Sub("stored.csv"));
+        await cluster.CsmrAsync("import", "bills", cluster.Sub("stored.csv"), "--replace");
 
         Assert.Equal(119, await CallAsync(cluster, "total"));
+        await cluster.CsmrAsync("export", "bills", cluster.Sub("again.csv"));
+        Assert.Equal(File.ReadAllText(cluster.Sub("stored.csv")), File.ReadAllText(cluster.Sub("again.csv")));
         File.WriteAllText(cluster.Sub("check.yaml"), $"{Manifest}\nassemblies: [Entities.dll]\n");
         await using var check = ServerProcess.StartCli(["check", cluster.Sub("check.yaml"), "--against", file]);
         Assert.Equal(1, await check.WaitForExitAsync(DataCluster.Limit));

@@ -37,11 +37,12 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
 
         async Task WriteAsync(CheckpointContent content)
         {
+            var toRows = store.BeginExport(content.Head.CreatedAtMs);
             var lines = new ArrayBufferWriter<byte>();
             await foreach (var part in content.Parts)
             {
                 lines.ResetWrittenCount();
-                foreach (var row in store.ReadRows(StateCut.ReadItems(part.Bytes), content.Head.CreatedAtMs))
+                foreach (var row in toRows(StateCut.ReadItems(part.Bytes)))
                 {
                     lines.Write(row.ToLine());
                 }
@@ -54,11 +55,19 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
     public async Task<(ImportAnswer? Answer, InvocationReply? Failure)> ImportAsync(
         string service, ImportRequest rows, InvocationRequest request, string? caller)
     {
-        var import = new RowImport(plan, Find(service).Groups, rows.Replace);
+        var (groups, store) = Find(service);
+        var import = new RowImport(plan, groups, rows.Replace);
         var bad = new List<BadRow>();
         var good = new List<int>();
         foreach (var (at, row) in rows.Rows.Index())
         {
+            if (row?.Class is { } described)
+            {
+                import.Class = store.FindMisfit(described) is { } misfit
+                    ? throw new JobRefusedException(JobRefusal.Invalid, misfit)
+                    : described;
+            }
+
             if (import.TryAdd(row?.Key, row?.Value ?? default, row?.Migration, row?.TtlSeconds, row?.Notes) is { } reason)
             {
                 bad.Add(new BadRow(at, reason));

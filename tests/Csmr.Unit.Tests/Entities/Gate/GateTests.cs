@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 
@@ -6,9 +7,9 @@ namespace Csmr.Unit.Tests.Entities.Gate;
 /// <summary>G14: on each way, a stored value means what it meant, or the step is refused with its cure.</summary>
 public sealed class GateTests(GateTests.Builds builds) : IClassFixture<GateTests.Builds>
 {
-    private static readonly Way[] Described = [Way.Rollout, Way.Restore];
+    private static readonly Way[] Described = [Way.Rollout, Way.Restore, Way.Import];
 
-    private static readonly Way[] All = [.. Described, Way.OldRestore];
+    private static readonly Way[] All = [.. Described, Way.OldRestore, Way.OldImport];
 
     [Theory]
     [InlineData("Lines", "RenamedLines", "'price' is gone from Line")]
@@ -28,7 +29,7 @@ public sealed class GateTests(GateTests.Builds builds) : IClassFixture<GateTests
         Assert.All(All, way => Assert.Equal(total, Bring(Fill(first), way, next).Call("total")));
 
     [Theory]
-    [InlineData("Rate19", "Rate21", "key 'k': It lacks 'rate' of Bill, whose initial value was 19 and is 21. Keep the old one")]
+    [InlineData("Rate19", "Rate21", "It lacks 'rate' of Bill, whose initial value was 19 and is 21. Keep the old one")]
     [InlineData("Paid", "Trial", "It lacks 'stage' of Bill, whose initial value was \"paid\" and is \"trial\"")]
     public void InitialValue_CannotChange_WhileAnEntityLacksTheMember(string second, string third, string cure)
     {
@@ -90,6 +91,16 @@ public sealed class GateTests(GateTests.Builds builds) : IClassFixture<GateTests
 
         Assert.All(All, way => Assert.Contains("'passport'", data.TryBring(way, builds["HasPassport"], out _), StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void Export_WithTheLeftoverOfARemovedMember_GivesTheSameState()
+    {
+        var data = Bring(Fill("Passport"), Way.Rollout, "Net");
+
+        Assert.Equal(data.Call("read-bill-net"), Bring(data, Way.Import, "Net").Call("read-bill-net"), IgnoringOrder);
+    }
+
+    private static bool IgnoringOrder(string one, string other) => JsonNode.DeepEquals(JsonNode.Parse(one), JsonNode.Parse(other));
 
     private StoredData Fill(string build)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Machines;
+using Csmr.Machines.Rows;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode.Entities;
 
@@ -16,6 +17,9 @@ public enum Way
     OldRestore,
 
     Import,
+
+    /// <summary>The export has no description.</summary>
+    OldImport,
 }
 
 /// <summary>The entities of one class under one build. They pass the gate as those of a group do.</summary>
@@ -63,7 +67,8 @@ internal sealed class StoredData(EntityType type)
             Way.Rollout => RollOut(next, brought),
             Way.Restore => brought.Restore(Heir.CaptureDescribedItems()),
             Way.OldRestore => brought.Restore(_machine.CaptureItems()),
-            _ => brought.Import(type, Heir.CaptureDescribedItems()),
+            Way.Import => brought.Import(type, Heir.CaptureDescribedItems()),
+            _ => brought.Import(type, _machine.CaptureItems()),
         };
     }
 
@@ -96,5 +101,11 @@ internal sealed class StoredData(EntityType type)
         return null;
     }
 
-    private string? Import(EntityType earlier, IEnumerable<StateItem> items) => "IMPORT";
+    private string? Import(IRowStore earlier, IEnumerable<StateItem> items)
+    {
+        var row = Assert.Single(earlier.BeginExport(atMs: 0)(items));
+        var refusal = type.Rows.TryMakeUpdate(row, replaces: false, out var update);
+        Assert.True(refusal is not null || _machine.Apply(update!).Outcome.IsDone);
+        return refusal;
+    }
 }

@@ -13,7 +13,7 @@ namespace Csmr.Unit.Tests.Entities.Gate;
 /// </summary>
 public sealed class ThreeBuildsTests
 {
-    private static readonly Way[] Ways = [Way.Rollout, Way.Restore];
+    private static readonly Way[] Ways = [Way.Rollout, Way.Restore, Way.Import];
 
     [Fact]
     public void Values_ThatPassThreeBuilds_MeanTheSame() => Run([1], stories: 15);
@@ -89,7 +89,7 @@ public sealed class ThreeBuildsTests
     private static Way[] ListWays(Stage first, Stage next) =>
         first.Story.Facts.Exists(fact => next.Story.Facts.Exists(one => one.Name == fact.Name && one.Form != fact.Form))
             ? Ways
-            : [.. Ways, Way.OldRestore];
+            : [.. Ways, Way.OldRestore, Way.OldImport];
 
     /// <param name="Story">The class.</param>
     /// <param name="Type">Null if the check refuses it.</param>
