@@ -1,4 +1,5 @@
 using Csmr.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 
 // The namespace of all such extensions: applications import it already.
@@ -19,9 +20,26 @@ public static class CsmrModelBuilderExtensions
         ArgumentNullException.ThrowIfNull(model);
         var states = model.Entity<ProjectionState>().ToTable("csmr_projections");
         states.HasKey(static state => state.Name);
+        foreach (var text in states.Metadata.GetProperties().Where(static one => one.ClrType == typeof(string) && !one.IsShadowProperty()))
+        {
+            DropConventions(text);
+        }
+
         states.Property(static state => state.Name).HasMaxLength(ProjectionState.NameCharsMax);
         var rows = model.Entity<TRow>();
         rows.Property<long>(ProjectionState.RoundColumn);
         return rows;
+    }
+
+    // A position and the reasons of failures have any length and any letter, whatever the application wants of its own texts.
+    private static void DropConventions(IMutableProperty text)
+    {
+        text.SetColumnType(null);
+        text.SetIsUnicode(null);
+        text.SetIsFixedLength(null);
+        text.SetValueConverter(converterType: null);
+
+        // Unlike SetMaxLength(null), this also holds against a convention that runs later.
+        text.SetAnnotation("MaxLength", null);
     }
 }

@@ -1,6 +1,7 @@
 using Csmr.Client.Hosting;
 using Csmr.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -29,22 +30,29 @@ public static class CsmrProjectionExtensions
         ArgumentNullException.ThrowIfNull(toRow);
         var options = new ProjectionOptions();
         configure?.Invoke(options);
-        var added = new Added(options.Name ??= typeof(TRow).Name, typeof(TContext), typeof(TRow));
+        var added = new Added(options.Name ??= typeof(TRow).Name, typeof(TContext), typeof(TRow), options.CreatesDatabase);
         if (FindFlaw(services, added, options) is { } flaw)
         {
             throw new ArgumentException(flaw, nameof(configure));
         }
 
+        services.TryAddKeyedSingleton<DatabaseCreation>(typeof(TContext));
         return services.AddSingleton(added).AddSingleton<IHostedService>(provider =>
         {
+            var clock = provider.GetService<TimeProvider>() ?? TimeProvider.System;
             var source = new ProjectionSource(provider.GetCaller(), typeof(TEntity), options);
-            var table = new ProjectionTable<TRow>(
-                provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext), options, (key, entity) =>
-                    toRow(key, (TEntity)entity));
-            var log = provider.GetRequiredService<ILogger<Projection>>();
-            return new Projection(source, table, options, provider.GetService<TimeProvider>() ?? TimeProvider.System, log);
+            var rows = new RowSource(typeof(TEntity), (key, entity) => toRow(key, (TEntity)entity), source.ReadEntityAsync);
+            var database = new ProjectionDatabase(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext), clock);
+            var table = new ProjectionTable<TRow>(database, options, rows, FindCreation(provider, typeof(TContext)));
+            return new Projection(source, table, options, clock, provider.GetRequiredService<ILogger<Projection>>());
         });
     }
+
+    // If one projection creates the database, the others of its context wait for that.
+    private static DatabaseCreation? FindCreation(IServiceProvider provider, Type context) =>
+        provider.GetServices<Added>().Any(one => one.Context == context && one.CreatesDatabase)
+            ? provider.GetRequiredKeyedService<DatabaseCreation>(context)
+            : null;
 
     private static string? FindFlaw(IServiceCollection services, Added added, ProjectionOptions options)
     {
@@ -59,5 +67,5 @@ public static class CsmrProjectionExtensions
             : null;
     }
 
-    private sealed record Added(string Name, Type Context, Type Row);
+    private sealed record Added(string Name, Type Context, Type Row, bool CreatesDatabase);
 }

@@ -14,7 +14,10 @@ internal sealed partial class Projection(
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryPauseMax = TimeSpan.FromSeconds(30);
+
+    // A driver waits for a lock or a lost server for half a minute, before it gives a reason.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly string _self = $"{Environment.MachineName} {Stamps.Draw():x16}";
     private string _shape = "";
@@ -23,13 +26,16 @@ internal sealed partial class Projection(
     private bool _isWriter;
     private long _knownSince;
     private long? _retriedAt;
+    private TimeSpan _retryPause = Pause;
     private long? _copiedAt;
 
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
+    private string? Problem => _problem ?? (table.Waited > Patience ? "The database does not answer, or a table is locked." : null);
+
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        _shape = string.Create(CultureInfo.InvariantCulture, $"{options.Version} {source.Format.LastMigration} {table.DescribeColumns()}");
+        _shape = string.Create(CultureInfo.InvariantCulture, $"{options.Version} {source.Format.LastMigration} {table.DescribeShape()}");
         return base.StartAsync(cancellationToken);
     }
 
@@ -67,8 +73,9 @@ internal sealed partial class Projection(
 
     private void Note(Exception cause, int failures)
     {
-        var problem = cause.GetBaseException().Message;
-        if (failures > QuietFailures && problem != _problem)
+        var problem = RowRefusal.Describe(cause);
+        var quietFailures = cause is CsmrException ? QuietFailures : 0;
+        if (failures > quietFailures && problem != _problem)
         {
             _problem = problem;
             LogFailure(cause, options.Name, problem);
@@ -88,22 +95,19 @@ internal sealed partial class Projection(
         }
     }
 
+    // Failed rows are tried apart from the new changes, which can then be written in one transaction.
     private async Task WriteNextAsync(CancellationToken stopping)
     {
-        var changes = new RowChanges(_known!);
-        var askedAtMs = NowMs;
-        var position = _known!.Shape != _shape || IsCopyDue(_known) ? null : _known.Position;
-        var page = await source.ReadChangesAsync(position, stopping).ConfigureAwait(false);
-        Array.ForEach(page.Changes, change => changes.Add(change, source.Format));
-        await RetryFailuresAsync(changes, stopping).ConfigureAwait(false);
-        changes.After = changes.After with
-        {
-            Owner = _self,
-            Shape = _shape,
-            Position = page.Next,
-            CurrentAtMs = changes.After.IsSynced && !page.HasMore ? askedAtMs : changes.After.CurrentAtMs,
-        };
+        var state = _known!;
+        var isRetry = IsRetryDue(state);
+        var changes = await (isRetry ? ReadFailedAsync(state, stopping) : ReadPageAsync(state, stopping)).ConfigureAwait(false);
         var written = await table.WriteAsync(changes, stopping).ConfigureAwait(false);
+        if (isRetry)
+        {
+            // The pause counts from the end, so slow retries leave time for new changes.
+            _retriedAt = clock.GetTimestamp();
+        }
+
         _isWriter = written is not null;
         if (written is not null)
         {
@@ -113,27 +117,56 @@ internal sealed partial class Projection(
         }
     }
 
+    private async Task<RowChanges> ReadPageAsync(ProjectionState state, CancellationToken stopping)
+    {
+        var changes = new RowChanges(state);
+        var askedAtMs = NowMs;
+        var position = state.Shape != _shape || IsCopyDue(state) ? null : state.Position;
+        var page = await source.ReadChangesAsync(position, stopping).ConfigureAwait(false);
+        Array.ForEach(page.Changes, change => changes.Add(change, source.Format));
+        changes.After = changes.After with
+        {
+            Owner = _self,
+            Shape = _shape,
+            Position = page.Next,
+            CurrentAtMs = changes.After.IsSynced && !page.HasMore ? askedAtMs : changes.After.CurrentAtMs,
+        };
+        return changes;
+    }
+
     // Without the pause, each entity that is mended would begin a copy.
     private bool IsCopyDue(ProjectionState state)
     {
-        var isDue = RowChanges.NeedsCopy(state) && (_copiedAt is not { } last || clock.GetElapsedTime(last) > RetryPause);
+        var isDue = RowChanges.NeedsCopy(state) && (_copiedAt is not { } last || clock.GetElapsedTime(last) > RetryPauseMax);
         _copiedAt = isDue ? clock.GetTimestamp() : _copiedAt;
         return isDue;
     }
 
-    // A person may have mended the table or the code. The state may be newer than the next events, which then lead to it again.
-    private async Task RetryFailuresAsync(RowChanges changes, CancellationToken stopping)
+    // The first retries come soon, because a row often waits only for its parent in another projection.
+    private bool IsRetryDue(ProjectionState state)
     {
-        if (_retriedAt is { } last && clock.GetElapsedTime(last) < RetryPause)
+        if (state.Shape != _shape || state.Position is null || RowChanges.ReadFailures(state).Count == 0)
         {
-            return;
+            _retriedAt = clock.GetTimestamp();
+            _retryPause = Pause;
+            return false;
         }
 
+        return _retriedAt is not { } last || clock.GetElapsedTime(last) >= _retryPause;
+    }
+
+    // A person may have mended the table or the code. The state may be newer than the next events, which then lead to it again.
+    private async Task<RowChanges> ReadFailedAsync(ProjectionState state, CancellationToken stopping)
+    {
         _retriedAt = clock.GetTimestamp();
+        _retryPause = TimeSpan.FromTicks(Math.Min(2 * _retryPause.Ticks, RetryPauseMax.Ticks));
+        var changes = new RowChanges(state) { After = state with { Owner = _self } };
         foreach (var key in changes.Failures.Keys.Except([RowChanges.FurtherKeys]))
         {
             changes.Entities[key] = await source.ReadEntityAsync(key, stopping).ConfigureAwait(false);
         }
+
+        return changes;
     }
 
     private void LogNewFailures(ProjectionState before, ProjectionState after)
@@ -144,25 +177,39 @@ internal sealed partial class Projection(
         }
     }
 
+    // A new problem, and its end, are told within a second.
     private async Task ReportAsync(CancellationToken stopping)
     {
+        long? toldAt = null;
+        string? told = null;
         await WaitAsync(Pause, stopping).ConfigureAwait(false);
         while (!stopping.IsCancellationRequested)
         {
-            try
+            var problem = Problem;
+            if (toldAt is not { } last || problem != told || clock.GetElapsedTime(last) >= ReportPause)
             {
-                var state = _known;
-                var failedRows = state is null ? 0 : RowChanges.ReadFailures(state).Count;
-                var lagMs = state?.CurrentAtMs is { } atMs ? Math.Max(0, NowMs - atMs) : default(long?);
-                await source.ReportAsync(lagMs, failedRows, _problem, stopping).ConfigureAwait(false);
-            }
-            catch (Exception cause) when (cause is CsmrException or OperationCanceledException or InvalidOperationException)
-            {
-                // The gateway's lag grows without reports.
-                LogUnreported(cause, options.Name);
+                toldAt = clock.GetTimestamp();
+                told = problem;
+                await ReportOnceAsync(problem, stopping).ConfigureAwait(false);
             }
 
-            await WaitAsync(ReportPause, stopping).ConfigureAwait(false);
+            await WaitAsync(Pause, stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReportOnceAsync(string? problem, CancellationToken stopping)
+    {
+        try
+        {
+            var state = _known;
+            var failedRows = state is null ? 0 : RowChanges.ReadFailures(state).Count;
+            var lagMs = state?.CurrentAtMs is { } atMs ? Math.Max(0, NowMs - atMs) : default(long?);
+            await source.ReportAsync(lagMs, failedRows, problem, stopping).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (cause is CsmrException or OperationCanceledException or InvalidOperationException)
+        {
+            // The gateway's lag grows without reports.
+            LogUnreported(cause, options.Name);
         }
     }
 

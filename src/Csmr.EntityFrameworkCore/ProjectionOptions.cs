@@ -9,7 +9,7 @@ public sealed class ProjectionOptions
     /// <summary>The service as the manifest lists it under <c>changes</c>; by default the exposed service of the entity's class.</summary>
     public string? Store { get; set; }
 
-    /// <summary>Give another number if your code makes other rows. Then all rows are written again. Other columns do that too.</summary>
+    /// <summary>Give another number if your code makes other rows. Then all rows are written again. Another model does that too.</summary>
     public int Version { get; set; }
 
     /// <summary>

@@ -6,8 +6,6 @@ namespace Csmr.EntityFrameworkCore;
 /// <summary>The calls of a projection to its cluster.</summary>
 internal sealed class ProjectionSource(ICsmrCaller caller, Type entity, ProjectionOptions options)
 {
-    private const int ProblemCharsMax = 500;
-
     private static readonly CallOptions Reading = new() { OnlyReads = true, Timeout = TimeSpan.FromSeconds(10) };
 
     private string? _service;
@@ -36,13 +34,10 @@ internal sealed class ProjectionSource(ICsmrCaller caller, Type entity, Projecti
     public async Task ReportAsync(long? lagMs, int failedRows, string? problem, CancellationToken cancellationToken)
     {
         var store = await FindStoreAsync(cancellationToken).ConfigureAwait(false);
-        var projection = new { name = options.Name, lagMs, failedRows, problem = Shorten(problem) };
+        var projection = new { name = options.Name, lagMs, failedRows, problem };
         await caller.InvokeAsync(CsmrChangeExtensions.Operation, new { store, projection }, Reading, cancellationToken)
             .ConfigureAwait(false);
     }
-
-    private static string? Shorten(string? problem) =>
-        problem is null ? null : string.Concat(problem.EnumerateRunes().Take(ProblemCharsMax));
 
     private async Task<string> FindStoreAsync(CancellationToken cancellationToken) =>
         options.Store ?? await FindServiceAsync(cancellationToken).ConfigureAwait(false) ?? Format.Name;

@@ -1,7 +1,8 @@
 namespace Csmr.EntityFrameworkCore;
 
 /// <summary>The row of a projection in <c>csmr_projections</c>. Each transaction of the projection changes it first.</summary>
-internal sealed record ProjectionState
+/// <remarks>It is not sealed, because a context with lazy-loading proxies refuses sealed classes.</remarks>
+internal record ProjectionState
 {
     public const int NameCharsMax = 100;
 
@@ -21,7 +22,7 @@ internal sealed record ProjectionState
     /// <summary>Differs if the rows are made otherwise.</summary>
     public string Shape { get; init; } = "";
 
-    /// <summary>The id of the last event that the rows have; null before the first one.</summary>
+    /// <summary>The id of an event up to which the rows have all; null if a copy must begin.</summary>
     public string? Position { get; init; }
 
     /// <summary>PJ2: it is new for each copy of all entities. At the end of the copy, the rows of other rounds are deleted.</summary>

@@ -3,7 +3,7 @@ using Csmr.Client;
 
 namespace Csmr.EntityFrameworkCore;
 
-/// <summary>What one transaction does to a table.</summary>
+/// <summary>What one page of changes does to a table.</summary>
 /// <param name="before">The stored state.</param>
 internal sealed class RowChanges(ProjectionState before)
 {
@@ -25,7 +25,7 @@ internal sealed class RowChanges(ProjectionState before)
     /// <summary>The keys whose rows could not be written earlier, each with its reason.</summary>
     public Dictionary<string, string> Failures { get; } = ReadFailures(before);
 
-    /// <summary>Whether the copy of all entities ends in this transaction.</summary>
+    /// <summary>Whether the copy of all entities ends with this page.</summary>
     public bool EndsRound { get; private set; }
 
     public static Dictionary<string, string> ReadFailures(ProjectionState state) =>
@@ -41,19 +41,29 @@ internal sealed class RowChanges(ProjectionState before)
     public static bool NeedsCopy(ProjectionState state) =>
         state.IsSynced && ReadFailures(state) is { Count: <= FailuresMax } failures && failures.ContainsKey(FurtherKeys);
 
+    public void BeginRound()
+    {
+        Entities.Clear();
+        Failures.Clear();
+        After = After with { Round = Stamps.Draw(), IsSynced = false };
+        EndsRound = false;
+    }
+
+    public void EndRound()
+    {
+        After = After with { IsSynced = true };
+        EndsRound = true;
+    }
+
     public void Add(StoreChange change, EntityFormat format)
     {
         switch (change.Type)
         {
             case StoreChangeType.Reset:
-                Entities.Clear();
-                Failures.Clear();
-                After = After with { Round = Stamps.Draw(), IsSynced = false };
-                EndsRound = false;
+                BeginRound();
                 break;
             case StoreChangeType.Synced:
-                After = After with { IsSynced = true };
-                EndsRound = true;
+                EndRound();
                 break;
             default:
                 Entities[change.Key] = change.Type == StoreChangeType.Put ? () => format.Read(change.Key, change.Value) : null;

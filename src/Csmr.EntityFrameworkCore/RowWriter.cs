@@ -1,183 +1,262 @@
-using System.Data.Common;
-using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.EntityFrameworkCore.Update;
 
 namespace Csmr.EntityFrameworkCore;
 
-/// <summary>Writes rows inside a transaction. It deletes each old row and adds the new one, so the rows that belong to it follow.</summary>
-/// <param name="db">The context, with its transaction.</param>
-/// <param name="keyName">The property of the primary key.</param>
-/// <param name="round">The round of the rows.</param>
-internal sealed class RowWriter<TRow>(DbContext db, string keyName, long round)
+/// <summary>A row as it should be.</summary>
+/// <param name="Key">The key of its entity.</param>
+/// <param name="Row">The row; null if there should be none.</param>
+/// <param name="Round">Its round; null if it keeps the stored one.</param>
+internal sealed record WantedRow(string Key, object? Row, long? Round);
+
+/// <summary>
+/// The statements on the table of a projection. PJ5: a changed row is updated in place, so the rows that refer to it stay. It gets the
+/// cells that Entity Framework would insert for it. The old row is never read, because the present model may be unable to read it.
+/// </summary>
+internal sealed class RowWriter<TRow>(DbContext db, RowModel model, CancellationToken token)
     where TRow : class
 {
-    private const string Savepoint = "csmr_rows";
+    // SQL Server takes 2,100 parameters. SQLite looks at all parameters of a command for each of its statements.
+    private const int ParametersMax = 500;
+
+    private readonly string _keyName = model.KeyName;
 
     private IQueryable<TRow> All => db.Set<TRow>().IgnoreQueryFilters();
 
-    private IQueryable<TRow> OfOtherRounds => All.Where(row => EF.Property<long>(row, ProjectionState.RoundColumn) != round);
-
-    /// <summary>PJ3: a row that cannot be written stays as it was, and holds no other row back.</summary>
-    /// <param name="rows">For each key its row; null to delete it.</param>
-    /// <param name="token">Cancels it.</param>
-    /// <returns>The keys of these rows, each with its reason.</returns>
-    public async Task<Dictionary<string, string>> WriteAsync(Dictionary<string, TRow?> rows, CancellationToken token)
+    /// <summary>Writes rows in the context's transaction, and throws if one of them is refused.</summary>
+    /// <param name="rows">The rows.</param>
+    /// <param name="exchangesValues">Whether these rows may take unique values from each other.</param>
+    public async Task WriteAsync(IReadOnlyCollection<WantedRow> rows, bool exchangesValues)
     {
-        if (rows.Count == 0 || await TryAsync(() => ReplaceAsync(rows, token), token).ConfigureAwait(false) is null)
+        // After a refusal, the caller rolls the whole transaction back.
+        db.Database.AutoSavepointsEnabled = false;
+        var stored = await FindAsync(rows.Select(static one => one.Key)).ConfigureAwait(false);
+        await DeleteAsync([.. rows.Where(one => one.Row is null && stored.Contains(one.Key)).Select(static one => one.Key)])
+            .ConfigureAwait(false);
+        WantedRow[] changed = [.. rows.Where(one => one.Row is not null && stored.Contains(one.Key))];
+        if (exchangesValues)
+        {
+            await ExecuteAsync(changed, (sql, one) => new UniqueValues(db, model).AddRelease(sql, one.Key)).ConfigureAwait(false);
+        }
+
+        await UpdateAsync(changed).ConfigureAwait(false);
+        await InsertAsync([.. rows.Where(one => one.Row is not null && !stored.Contains(one.Key))]).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Returns the keys of the rows that the table finds for some keys. If its collation ignores case, they may be other keys.
+    /// </summary>
+    public async Task<HashSet<string>> FindAsync(IEnumerable<string> keys)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var some in keys.Chunk(ParametersMax))
+        {
+            found.UnionWith(await ListKeysAsync(Select(some)).ConfigureAwait(false));
+        }
+
+        return found;
+    }
+
+    public Task<List<string>> FindOtherRoundsAsync(long round) =>
+        ListKeysAsync(All.Where(row => EF.Property<long>(row, ProjectionState.RoundColumn) != round));
+
+    /// <summary>Returns the keys of the other rows that have a unique value of a row.</summary>
+    public async Task<IEnumerable<string>> FindRivalsAsync(WantedRow row)
+    {
+        if (row.Row is null)
         {
             return [];
         }
 
-        // This throws if no row can be written, for example because the table is missing.
-        await MarkAsync("", token).ConfigureAwait(false);
+        var changes = Track([row]);
+        var insert = PrepareInserts(changes, changes.GetEntriesToSave()).Single();
+        var holders = await new UniqueValues(db, model).FindHoldersAsync(insert, token).ConfigureAwait(false);
 
-        // Two rows that swap a unique value can only be written together, so the bad ones are found with all old rows out of the way.
-        var failures = await FindBadAsync(rows, token).ConfigureAwait(false);
-        var good = rows.Where(row => !failures.ContainsKey(row.Key)).ToDictionary(StringComparer.Ordinal);
-        if (await TryAsync(() => DisplaceAsync(good, token), token).ConfigureAwait(false) is not null)
+        // The table may also have the rows of another class.
+        return (await FindAsync(holders).ConfigureAwait(false)).Where(key => key != row.Key);
+    }
+
+    /// <summary>Lets the old rows of some keys stay at the end of a round.</summary>
+    public async Task KeepAsync(string[] keys, long round)
+    {
+        var stored = await FindAsync(keys).ConfigureAwait(false);
+        foreach (var some in keys.Where(stored.Contains).Chunk(ParametersMax))
         {
-            failures = await WriteEachAsync(rows, token).ConfigureAwait(false);
+            await Select(some)
+                .ExecuteUpdateAsync(set => set.SetProperty(static row => EF.Property<long>(row, ProjectionState.RoundColumn), round), token)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the value that an insert leaves in a column; null if the database generates it only once.</summary>
+    private static string? WriteCell(SqlStatement sql, IColumn column, IColumnModification? inserted)
+    {
+        if (inserted is { IsWrite: true })
+        {
+            return sql.Value(inserted.Value, inserted.TypeMapping!);
         }
 
-        return failures;
-    }
-
-    /// <summary>Lets the old row of a key stay at the end of the round.</summary>
-    /// <returns>False if the database cannot even compare the key. Then it has no such row.</returns>
-    public async Task<bool> KeepAsync(string key, CancellationToken token) =>
-        await TryAsync(() => MarkAsync(key, token), token).ConfigureAwait(false) is null;
-
-    public Task DeleteOtherRoundsAsync(CancellationToken token) => OfOtherRounds.ExecuteDeleteAsync(token);
-
-    private static bool IsPassing(Exception? cause) => cause is not null
-        && (cause is OperationCanceledException or TimeoutException or DbException { IsTransient: true }
-            || IsPassing(cause.InnerException));
-
-    private static Expression<Func<TRow, bool>> HasValue(IProperty property, object value)
-    {
-        var row = Expression.Parameter(typeof(TRow));
-        var stored = Expression.Call(typeof(EF), nameof(EF.Property), [property.ClrType], row, Expression.Constant(property.Name));
-
-        // The database gets a captured value as a parameter.
-        Expression<Func<object>> given = () => value;
-        return Expression.Lambda<Func<TRow, bool>>(Expression.Equal(stored, Expression.Convert(given.Body, property.ClrType)), row);
-    }
-
-    private IQueryable<TRow> Find(string[] keys) => All.Where(row => Enumerable.Contains(keys, EF.Property<string>(row, keyName)));
-
-    private Task<int> MarkAsync(string key, CancellationToken token) =>
-        Find([key]).ExecuteUpdateAsync(
-            set => set.SetProperty(static row => EF.Property<long>(row, ProjectionState.RoundColumn), round), token);
-
-    private async Task<Dictionary<string, string>> FindBadAsync(Dictionary<string, TRow?> rows, CancellationToken token)
-    {
-        const string Trial = "csmr_trial";
-        var transaction = db.Database.CurrentTransaction!;
-        await transaction.CreateSavepointAsync(Trial, token).ConfigureAwait(false);
-        foreach (var key in rows.Keys)
+        if (column.DefaultValueSql is { } expression)
         {
-            await TryAsync(() => ReplaceAsync(new(StringComparer.Ordinal) { [key] = null }, token), token).ConfigureAwait(false);
+            return $"({expression})";
         }
 
-        var failures = await WriteEachAsync(rows, token).ConfigureAwait(false);
-        await transaction.RollbackToSavepointAsync(Trial, token).ConfigureAwait(false);
-        await transaction.ReleaseSavepointAsync(Trial, token).ConfigureAwait(false);
-        return failures;
-    }
-
-    private async Task<Dictionary<string, string>> WriteEachAsync(Dictionary<string, TRow?> rows, CancellationToken token)
-    {
-        var failures = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (key, row) in rows)
+        var table = StoreObjectIdentifier.Table(column.Table.Name, column.Table.Schema);
+        foreach (var mapping in column.PropertyMappings)
         {
-            var one = new Dictionary<string, TRow?>(StringComparer.Ordinal) { [key] = row };
-            if (await TryAsync(() => DisplaceAsync(one, token), token).ConfigureAwait(false) is { } reason)
+            if (mapping.Property.TryGetDefaultValue(table, out var value))
             {
-                failures[key] = reason;
+                return sql.Value(value, mapping.TypeMapping);
             }
         }
 
-        return failures;
+        return inserted is { IsRead: true } ? null : "NULL";
     }
 
-    // PJ2: a row of another round gives way to one with its unique values. If its entity lives, the copy writes it again.
-    private async Task DisplaceAsync(Dictionary<string, TRow?> rows, CancellationToken token)
+    private IQueryable<TRow> Select(string[] keys) => All.Where(row => Enumerable.Contains(keys, EF.Property<string>(row, _keyName)));
+
+    private Task<List<string>> ListKeysAsync(IQueryable<TRow> rows) =>
+        rows.Select(row => EF.Property<string>(row, _keyName)).ToListAsync(token);
+
+    private bool IsInTable(IUpdateEntry entry) =>
+        entry.EntityType.GetTableName() == model.Table.Name && entry.EntityType.GetSchema() == model.Table.Schema;
+
+    /// <summary>Lets the context have copies of these rows as new ones, and nothing else.</summary>
+    private IUpdateAdapter Track(WantedRow[] rows)
     {
-        var table = db.Model.FindEntityType(typeof(TRow))!;
-        var unique = table.GetIndexes().Where(static index => index.IsUnique)
-            .Where(static index => index.Properties.All(one => one is IProperty { DeclaringType: IEntityType }))
-            .Select(static index => index.Properties.Cast<IProperty>())
-            .Concat(table.GetKeys().Where(static key => !key.IsPrimaryKey()).Select(static key => key.Properties));
-        foreach (var (properties, row) in unique.SelectMany(_ => rows.Values.OfType<TRow>(), static (one, row) => (one, row)))
+        db.ChangeTracker.Clear();
+        var copies = new RowCopy(db);
+        foreach (var (key, row, round) in rows)
         {
-            var values = properties.Select(one => (Property: one, Value: db.Entry(row).Property(one).CurrentValue)).ToArray();
-            if (Array.TrueForAll(values, static one => one.Value is not null))
+            var entry = db.Add(copies.Make(row!));
+            entry.Property(ProjectionState.RoundColumn).CurrentValue = round ?? 0;
+            if (!key.Equals(entry.Property(_keyName).CurrentValue))
             {
-                var same = values.Aggregate(OfOtherRounds, static (found, one) => found.Where(HasValue(one.Property, one.Value!)));
-                await same.ExecuteDeleteAsync(token).ConfigureAwait(false);
+                throw new InvalidOperationException($"Give {typeof(TRow).Name}.{_keyName} the key of the entity, unchanged.");
             }
         }
 
-        await ReplaceAsync(rows, token).ConfigureAwait(false);
+        var changes = db.GetService<IUpdateAdapterFactory>().Create();
+        return changes.Entries.Count(static one => !one.EntityType.IsOwned()) == rows.Length
+            ? changes
+            : throw new InvalidOperationException(
+                $"{typeof(TRow).Name} has an object of another table. Declare it with OwnsOne or OwnsMany, or set only a foreign key.");
     }
 
-    private async Task ReplaceAsync(Dictionary<string, TRow?> rows, CancellationToken token)
+    private IEnumerable<IReadOnlyModificationCommand> PrepareInserts(IUpdateAdapter changes, IEnumerable<IUpdateEntry> entries) =>
+        db.GetService<ICommandBatchPreparer>().BatchCommands([.. entries.Where(IsInTable)], changes)
+            .SelectMany(static batch => batch.ModificationCommands);
+
+    private async Task InsertAsync(WantedRow[] rows)
     {
-        string[] keys = [.. rows.Keys];
-        var stored = await Find(keys).Select(row => EF.Property<string>(row, keyName)).ToListAsync(token).ConfigureAwait(false);
-        if (stored.Except(keys, StringComparer.Ordinal).Any())
+        if (rows is [var one] && (await FindAsync([one.Key]).ConfigureAwait(false)).FirstOrDefault() is { } other)
         {
-            throw new InvalidOperationException("The table takes this key for another one. Give its key a binary collation.");
+            throw new InvalidOperationException($"The table takes this key for '{other}'. Give its key a binary collation.");
         }
 
-        if (stored.Count > 0)
-        {
-            await Find(keys).ExecuteDeleteAsync(token).ConfigureAwait(false);
-        }
-
-        foreach (var (key, row) in rows)
-        {
-            if (row is not null)
-            {
-                Add(key, row);
-            }
-        }
-
+        Track(rows);
         await db.SaveChangesAsync(token).ConfigureAwait(false);
     }
 
-    private void Add(string key, TRow row)
+    // The rows in the tables of owned types are deleted and added again. No other table can refer to them.
+    private async Task UpdateAsync(WantedRow[] rows)
     {
-        var entry = db.Add(row);
-        entry.Property(ProjectionState.RoundColumn).CurrentValue = round;
-        if (!key.Equals(entry.Property(keyName).CurrentValue))
+        var changes = Track(rows);
+        var entries = changes.GetEntriesToSave();
+        await DeletePartsAsync(rows.Select(static one => one.Key)).ConfigureAwait(false);
+        var wanted = rows.ToDictionary(static one => one.Key, StringComparer.Ordinal);
+        await ExecuteAsync([.. PrepareInserts(changes, entries)], (sql, insert) => AddUpdate(sql, insert, wanted)).ConfigureAwait(false);
+        if (entries.Where(one => !IsInTable(one)).ToList() is { Count: > 0 } owned)
         {
-            throw new InvalidOperationException($"Give {typeof(TRow).Name}.{keyName} the key of the entity, unchanged.");
+            await db.GetService<IDatabase>().SaveChangesAsync(owned, token).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns null, or the reason why the write was rolled back.</summary>
-    private async Task<string?> TryAsync(Func<Task> write, CancellationToken token)
+    private void AddUpdate(SqlStatement sql, IReadOnlyModificationCommand insert, Dictionary<string, WantedRow> wanted)
     {
-        var transaction = db.Database.CurrentTransaction!;
-        await transaction.CreateSavepointAsync(Savepoint, token).ConfigureAwait(false);
-        string? reason = null;
-        try
+        var inserted = insert.ColumnModifications.ToDictionary(static one => one.ColumnName, StringComparer.Ordinal);
+        var row = wanted[(string)inserted[model.Key.Name].Value!];
+        var round = row.Round is null ? sql.Name(model.Round) : sql.Value(row.Round, model.Round.StoreTypeMapping);
+        List<string> cells = [$"{sql.Name(model.Round)} = {round}"];
+        foreach (var column in model.Changeable)
         {
-            await write().ConfigureAwait(false);
-        }
-        catch (Exception cause) when (!IsPassing(cause))
-        {
-            await transaction.RollbackToSavepointAsync(Savepoint, token).ConfigureAwait(false);
-            reason = cause.GetBaseException().Message;
-        }
-        finally
-        {
-            db.ChangeTracker.Clear();
+            if (WriteCell(sql, column, inserted.GetValueOrDefault(column.Name)) is { } value)
+            {
+                cells.Add($"{sql.Name(column)} = {value}");
+            }
         }
 
-        await transaction.ReleaseSavepointAsync(Savepoint, token).ConfigureAwait(false);
-        return reason;
+        sql.Add($"UPDATE {sql.Name(model.Table)} SET {string.Join(", ", cells)} WHERE {sql.IsAny(model.Key, [row.Key])}");
+    }
+
+    private async Task DeleteAsync(string[] keys)
+    {
+        foreach (var some in keys.Chunk(ParametersMax))
+        {
+            foreach (var follower in model.Followers)
+            {
+                await RequireNoRowAsync(follower, some).ConfigureAwait(false);
+            }
+
+            await Select(some).ExecuteDeleteAsync(token).ConfigureAwait(false);
+        }
+    }
+
+    private async Task DeletePartsAsync(IEnumerable<string> keys)
+    {
+        foreach (var some in keys.Chunk(ParametersMax))
+        {
+            foreach (var part in model.Parts)
+            {
+                var sql = new SqlStatement(db);
+                sql.Add($"DELETE FROM {sql.Name(part.Table)} WHERE {RefersTo(sql, part, some)}");
+                await sql.ExecuteAsync(token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    // PJ5: the other projection would not learn that its rows are gone.
+    private async Task RequireNoRowAsync(IForeignKeyConstraint follower, string[] keys)
+    {
+        if (SqlStatement.IsPostgreSql(db))
+        {
+            // This keeps it from adding a row between the question and the deletion.
+            var locking = new SqlStatement(db);
+            locking.Add($"SELECT 1 FROM {locking.Name(model.Table)} WHERE {locking.IsAny(model.Key, keys)} FOR UPDATE");
+            await locking.ExecuteAsync(token).ConfigureAwait(false);
+        }
+
+        var sql = new SqlStatement(db);
+        var stays = follower.Table == model.Table ? $" AND NOT {sql.IsAny(model.Key, keys)}" : "";
+        sql.Add($"SELECT DISTINCT 1 FROM {sql.Name(follower.Table)} WHERE {RefersTo(sql, follower, keys)}{stays}");
+        if ((await sql.QueryAsync(static _ => true, token).ConfigureAwait(false)).Count > 0)
+        {
+            throw new InvalidOperationException($"The row cannot be deleted while rows of {follower.Table.Name} refer to it.");
+        }
+    }
+
+    private string RefersTo(SqlStatement sql, IForeignKeyConstraint reference, string[] keys) =>
+        $"({sql.Names(reference.Columns)}) IN "
+        + $"(SELECT {sql.Names(reference.PrincipalColumns)} FROM {sql.Name(model.Table)} WHERE {sql.IsAny(model.Key, keys)})";
+
+    /// <summary>Sends the statements of many items in few commands.</summary>
+    private async Task ExecuteAsync<T>(T[] items, Action<SqlStatement, T> add)
+    {
+        for (var next = 0; next < items.Length;)
+        {
+            var sql = new SqlStatement(db);
+            for (; next < items.Length && sql.ParameterCount < ParametersMax; next++)
+            {
+                add(sql, items[next]);
+            }
+
+            if (sql.ParameterCount > 0)
+            {
+                await sql.ExecuteAsync(token).ConfigureAwait(false);
+            }
+        }
     }
 }

@@ -172,9 +172,9 @@ public sealed class ProjectionTests : IAsyncLifetime
     private ProjectionTable<SlipRow> CreateTable(Func<string, object, SlipRow> toRow)
     {
         var scopes = _place.Create().GetRequiredService<IServiceScopeFactory>();
-        var table = new ProjectionTable<SlipRow>(scopes, typeof(SlipTables), new ProjectionOptions { Name = "slips" }, toRow);
-        table.DescribeColumns();
-        return table;
+        var database = new ProjectionDatabase(scopes, typeof(SlipTables), TimeProvider.System);
+        var rows = new RowSource(typeof(int), toRow, static (_, _) => Task.FromResult<Func<object>?>(null));
+        return new ProjectionTable<SlipRow>(database, new ProjectionOptions { Name = "slips" }, rows, creation: null);
     }
 
     private Task OpenAsync(string key, int length) => _place.Slips.OpenAsync(key, "anna", length, cancellationToken: Cancellation);
