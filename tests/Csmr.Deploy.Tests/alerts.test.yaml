@@ -253,7 +253,14 @@ tests:
       - {series: 'csmr_projection_lag_seconds{namespace="shop", job="csmr", projection="stock", silo="g1"}', values: '0+60x20'}
       - {series: 'csmr_projection_lag_seconds{namespace="shop", job="csmr", projection="stock", silo="g2"}', values: '2x20'}
       - {series: 'csmr_projection_failed_rows{namespace="shop", job="csmr", projection="stock", silo="g2"}', values: '3x20'}
+      - {series: 'csmr_projection_stopped{namespace="shop", job="csmr", projection="orders", silo="g1"}', values: '1x20'}
+      - {series: 'csmr_projection_stopped{namespace="shop", job="csmr", projection="stock", silo="g2"}', values: '0x20'}
     alert_rule_test:
+      - eval_time: 2m
+        alertname: CsmrProjectionStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, projection: orders}
+            exp_annotations: {summary: 'Projection orders cannot go on.'}
       - eval_time: 15m
         alertname: CsmrMigrationFails
         exp_alerts:

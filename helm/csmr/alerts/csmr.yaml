@@ -186,6 +186,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The table of projection {{ $labels.projection }} is more than five minutes behind.'
+      - alert: CsmrProjectionStopped
+        expr: max by (namespace, job, projection) (csmr_projection_stopped) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Projection {{ $labels.projection }} cannot go on.'
       - alert: CsmrProjectionLacksRows
         expr: max by (namespace, job, projection) (csmr_projection_failed_rows) > 0
         for: 5m

@@ -130,7 +130,7 @@ public sealed record ServersAnswer(
     public IEnumerable<ListedProjection>? Projections { get; init; }
 }
 
-/// <summary><c>Problem</c> is null if there is none, or if the caller may not see keys.</summary>
+/// <summary><c>Problem</c> is null if there is none. It lacks the reason if the caller may not see keys.</summary>
 public sealed record ListedProjection(string Name, long LagMs, long FailedRows, string? Problem, bool IsSilent);
 
 /// <summary>The number of dead messages, and the groups in which one has waited for more than a minute.</summary>

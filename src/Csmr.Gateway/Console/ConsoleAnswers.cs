@@ -158,8 +158,10 @@ internal static class ConsoleAnswers
     private static ListedProjection[]? ListProjections(IReadOnlyList<SiloReport> reports, bool showsNames)
     {
         var all = ProjectionStatus.Join(reports.SelectMany(static one => one.Projections))
-            .Select(one => new ListedProjection(one.Name, one.LagMs, one.FailedRows, showsNames ? one.Problem : null, one.IsSilent));
+            .Select(one => new ListedProjection(one.Name, one.LagMs, one.FailedRows, Tell(one.Problem), one.IsSilent));
         return all.ToArray() is { Length: > 0 } listed ? listed : null;
+
+        string? Tell(string? problem) => showsNames || problem is null ? problem : "It cannot go on.";
     }
 
     private static MessageTrouble? FindMessageTrouble(IReadOnlyList<SiloReport> reports)

@@ -63,7 +63,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _wideCalls = new WideCalls(groups, _options.ServersInProcess, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
-        _changes = new ChangeCalls(plan, groups, gate, clock);
+        _changes = new ChangeCalls(plan, groups, gate, clock, _options.ProjectionsFile);
         (Notable, Lengths) = (new NotableCalls(clock), new QueueLengths(plan, clock));
         Workers = new QueueWorkers(plan, clock);
     }

@@ -64,6 +64,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             options.MemoryFullPercent = settings.MemoryFullPercent;
             options.StateOnDisk = settings.StateOnDisk;
         });
+        silo.Configure<GatewayOptions>(options => options.ProjectionsFile = SiloSettings.GetProjectionsFile(settings.Directory));
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
         silo.Configure<UpkeepOptions>(options => options.FindZone = settings.FindZone);
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataLoop>(services, settings));

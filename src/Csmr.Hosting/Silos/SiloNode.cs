@@ -270,6 +270,8 @@ internal sealed partial class SiloNode : IAsyncDisposable
         if (Settings.Directory is null)
         {
             silo.AddCsmrGateway(Settings.Plan);
+            silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options =>
+                options.ProjectionsFile = SiloSettings.GetProjectionsFile(Settings.GatewayDirectory));
         }
         else
         {

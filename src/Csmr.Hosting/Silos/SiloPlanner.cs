@@ -38,12 +38,7 @@ internal static class SiloPlanner
         CheckNodes(options, cluster, plan, output);
         PortRules.RequireClosed(options);
         var clustering = await CreateClusteringAsync(options, cluster, output, cancellationToken);
-        var siloNames = options.Role switch
-        {
-            ServerRole.All => [.. plan.Nodes, GatewayName(options)],
-            ServerRole.Replica => [options.Name!],
-            _ => new[] { GatewayName(options) },
-        };
+        var siloNames = NameSilos(options, plan);
         return [.. siloNames.Select((name, index) => new SiloSettings
         {
             Name = name,
@@ -57,6 +52,7 @@ internal static class SiloPlanner
             UsualGatewayPort = TakesUsualPort(options) && !plan.Nodes.Contains(name) ? ServerOptions.DefaultGatewayPort : 0,
             ServesClients = PortRules.ServesClients(options),
             Directory = plan.Nodes.Contains(name) ? Path.GetFullPath(Path.Combine(options.DataDirectory, name)) : null,
+            GatewayDirectory = options.Role == ServerRole.All ? Path.GetFullPath(options.DataDirectory) : null,
             CheckpointDirectory = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetCheckpointDirectory(options),
             Retention = kept => SetRetention(kept, options),
             Backups = options.Backups.ToOptions(cluster, doesTheWork: index == siloNames.Length - 1),
@@ -88,6 +84,13 @@ internal static class SiloPlanner
         kept.KeptDays = options.CheckpointDays;
         kept.EraseWithin = options.EraseHours > 0 ? TimeSpan.FromHours(options.EraseHours) : null;
     }
+
+    private static string[] NameSilos(ServerOptions options, Plan plan) => options.Role switch
+    {
+        ServerRole.All => [.. plan.Nodes, GatewayName(options)],
+        ServerRole.Replica => [options.Name!],
+        _ => [GatewayName(options)],
+    };
 
     private static int? GetWorkflowPort(ServerOptions options, Plan plan) => options.WorkflowPort is null || plan.Workflows is not null
         ? options.WorkflowPort

@@ -68,6 +68,9 @@ internal sealed record SiloSettings
     /// <summary>The data directory of the replicas; null for a silo without replicas.</summary>
     public string? Directory { get; init; }
 
+    /// <summary>Where a silo without replicas may keep small files; null if its process has no disk.</summary>
+    public string? GatewayDirectory { get; init; }
+
     /// <summary>Whether the silo starts with an older copy of its data, although other silos remember a later state.</summary>
     public bool AcceptsOlderData { get; init; }
 
@@ -119,4 +122,6 @@ internal sealed record SiloSettings
 
     /// <summary>Whether a user's services run in the silo. They may ask for a normal stop.</summary>
     public bool HasProgramServices { get; init; }
+
+    public static string? GetProjectionsFile(string? directory) => directory is null ? null : Path.Combine(directory, "projections.json");
 }

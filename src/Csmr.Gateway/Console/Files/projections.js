@@ -15,15 +15,19 @@ function describeLag(lagMs) {
 
 /** The headline; empty if all are well. @param {any[]} [projections] from /v1/servers */
 export function nameProjectionTrouble(projections = []) {
-  const late = projections.filter(one => one.lagMs > lateMs).length;
+  const stopped = projections.filter(one => one.problem).length;
+  const late = projections.filter(one => !one.problem && one.lagMs > lateMs).length;
   const failed = projections.reduce((sum, one) => sum + one.failedRows, 0);
-  return [late && `${some(late, 'projection')} ${late === 1 ? 'is' : 'are'} behind`, failed && `${some(failed, 'row')} cannot be projected`]
-    .filter(Boolean).join(', and ');
+  return [
+    stopped && `${some(stopped, 'projection')} cannot go on`,
+    late && `${some(late, 'projection')} ${late === 1 ? 'is' : 'are'} behind`,
+    failed && `${some(failed, 'row')} cannot be projected`,
+  ].filter(Boolean).join(', and ');
 }
 
 function showProjection({ name, lagMs, failedRows, problem, isSilent }) {
   const state = isSilent ? 'No program runs it.' : problem ?? '';
-  const lag = lagMs < idleMs ? 'It follows the changes.' : `${describeLag(lagMs)} behind.`;
+  const lag = lagMs < idleMs && !state ? 'It follows the changes.' : `${describeLag(lagMs)} behind.`;
   const failures = failedRows ? `${some(failedRows, 'row')} cannot be written. The table csmr_projections has the reasons.` : '';
   return html`<li><span class="code">${showName(name)}</span> <span>${lag} ${state} ${failures}</span></li>`;
 }

@@ -78,6 +78,9 @@ public sealed class GatewayOptions
     /// <summary>How many servers with replicas share the memory of this process. Each of them keeps the results of a call.</summary>
     public int ServersInProcess { get; set; } = 1;
 
+    /// <summary>The path of a file for the lags of projections; null if a restart forgets them.</summary>
+    public string? ProjectionsFile { get; set; }
+
     internal CallLimits Limits => new(ArgumentsBytesMax, CallTimeoutMax, Retention, ExpiryMargin);
 
     /// <summary>The time that a call has. Its caller wants 0 ms if it does not say.</summary>

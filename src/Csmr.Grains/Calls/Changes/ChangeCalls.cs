@@ -8,7 +8,7 @@ using Csmr.Replication.Changes;
 namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>Answers a client's request for the next changes of a store, and waits if there are none. Thread-safe.</summary>
-internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? gate, TimeProvider clock)
+internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? gate, TimeProvider clock, string? projectionsFile)
 {
     // The answer must reach the client within the call's time.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(500);
@@ -25,7 +25,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? ga
 
     private readonly VerdictWait _verdicts = new(groups, clock);
 
-    public KnownProjections Projections { get; } = new(clock);
+    public KnownProjections Projections { get; } = new(clock, projectionsFile);
 
     /// <inheritdoc cref="GroupFeed.Erase"/>
     public void EraseCopies()

@@ -7,23 +7,28 @@ namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>
 /// The projections that have reported to this gateway. The lag of one grows by this gateway's clock while it is silent, so a program that
-/// has ended is noticed too. Thread-safe.
+/// has ended is noticed too. A server with a disk remembers the lags over a restart. Thread-safe.
 /// </summary>
-internal sealed class KnownProjections(TimeProvider clock)
+internal sealed class KnownProjections
 {
     private const int CountMax = 100;
     private const long WellLagMs = 15_000;
+    private const long ReportDelayMs = 1_000;
     private const long LagMsMax = 1L << 40;
 
     // Another gateway may get the later reports.
     private static readonly TimeSpan ReportLife = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Life = TimeSpan.FromDays(1);
+    private static readonly TimeSpan StorePause = TimeSpan.FromSeconds(4);
 
     private static readonly Meter Meter = new(GrainMeter.Name);
     private static readonly ConditionalWeakTable<KnownProjections, object?> All = [];
 
     private readonly Dictionary<string, Heard> _heard = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
+    private readonly TimeProvider _clock;
+    private readonly ProjectionsFile? _file;
+    private long? _storedAt;
 
     static KnownProjections()
     {
@@ -31,7 +36,25 @@ internal sealed class KnownProjections(TimeProvider clock)
             "csmr.projection.lag", static () => Measure(static one => one.LagMs / 1000), "s", "The time since a table had all changes");
         Meter.CreateObservableGauge(
             "csmr.projection.failed_rows", static () => Measure(static one => one.FailedRows), "{row}", "Rows that cannot be written");
+        Meter.CreateObservableGauge(
+            "csmr.projection.stopped", static () => Measure(static one => one.Problem is null ? 0 : 1), unit: null, "1 if it cannot go on");
     }
+
+    public KnownProjections(TimeProvider clock, string? path = null)
+    {
+        _clock = clock;
+        _file = path is null ? null : new ProjectionsFile(path);
+        foreach (var stored in _file?.Read().Take(CountMax) ?? [])
+        {
+            var report = new ProjectionReport(stored.Name, LagMs: null, FailedRows: 0, Problem: null);
+            var lagMs = Math.Clamp(stored.HeardAtMs - stored.CurrentAtMs, 0, LagMsMax);
+            var ageAtStart = TimeSpan.FromMilliseconds(Math.Clamp(NowMs - stored.HeardAtMs, 0, LagMsMax));
+            _heard[stored.Name] = new Heard(report, lagMs, stored.IsLagAtLeast, clock.GetTimestamp(), ageAtStart);
+            All.TryAdd(this, null);
+        }
+    }
+
+    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     public void Note(ProjectionReport report)
     {
@@ -40,13 +63,18 @@ internal sealed class KnownProjections(TimeProvider clock)
         {
             DropSilent();
             var known = _heard.TryGetValue(report.Name, out var heard) ? Describe(heard) : null;
-            var lagMs = Math.Clamp(report.LagMs ?? known?.LagMs ?? 0, 0, LagMsMax);
-
-            // A program that cannot reach the database knows less than the one that writes.
-            var isOutdated = known is { Problem: null, LagMs: < WellLagMs } && report.Problem is not null;
-            if (!isOutdated && (known is not null || _heard.Count < CountMax))
+            if (known is null ? _heard.Count >= CountMax : IsOutdated(report, known))
             {
-                _heard[report.Name] = new Heard(report, lagMs, clock.GetTimestamp());
+                return;
+            }
+
+            var lagMs = Math.Clamp(report.LagMs ?? known?.LagMs ?? 0, 0, LagMsMax);
+            var isLagAtLeast = report.LagMs is null && known?.IsLagAtLeast != false;
+            _heard[report.Name] = new Heard(report, lagMs, isLagAtLeast, _clock.GetTimestamp(), AgeAtStart: null);
+            if (known is null || _storedAt is not { } last || _clock.GetElapsedTime(last) > StorePause)
+            {
+                _storedAt = _clock.GetTimestamp();
+                _file?.Write(_heard.Values.Select(ToStored));
             }
         }
     }
@@ -65,9 +93,17 @@ internal sealed class KnownProjections(TimeProvider clock)
         ProjectionStatus.Join(All.SelectMany(static one => one.Key.List()))
             .Select(one => new Measurement<long>(value(one), new KeyValuePair<string, object?>("projection", one.Name)));
 
+    // A waiting program that cannot reach the database knows less than the one that writes.
+    private static bool IsOutdated(ProjectionReport report, ProjectionStatus known) =>
+        report.Problem is not null
+        && known is { Problem: null, IsSilent: false, IsLagAtLeast: false, LagMs: < WellLagMs }
+        && (report.LagMs is null || report.LagMs > known.LagMs + ReportDelayMs);
+
+    private TimeSpan GetAge(Heard heard) => _clock.GetElapsedTime(heard.At) + (heard.AgeAtStart ?? TimeSpan.Zero);
+
     private void DropSilent()
     {
-        foreach (var (name, _) in _heard.Where(one => clock.GetElapsedTime(one.Value.At) > Life).ToArray())
+        foreach (var (name, _) in _heard.Where(one => GetAge(one.Value) > Life).ToArray())
         {
             _heard.Remove(name);
         }
@@ -76,12 +112,20 @@ internal sealed class KnownProjections(TimeProvider clock)
     private ProjectionStatus Describe(Heard heard)
     {
         var report = heard.Report;
-        var age = clock.GetElapsedTime(heard.At);
+        var age = GetAge(heard);
         var lagMs = heard.LagMs + (long)age.TotalMilliseconds;
-        return age > ReportLife
+        var status = age > ReportLife || heard.AgeAtStart is not null
             ? new ProjectionStatus(report.Name, lagMs, FailedRows: 0, Problem: null, IsSilent: true)
             : new ProjectionStatus(report.Name, lagMs, report.FailedRows, report.Problem, IsSilent: false);
+        return status with { IsLagAtLeast = heard.IsLagAtLeast };
     }
 
-    private sealed record Heard(ProjectionReport Report, long LagMs, long At);
+    private StoredProjection ToStored(Heard heard)
+    {
+        var heardAtMs = NowMs - (long)GetAge(heard).TotalMilliseconds;
+        return new StoredProjection(heard.Report.Name, Math.Max(0, heardAtMs - heard.LagMs), heard.IsLagAtLeast, heardAtMs);
+    }
+
+    /// <summary><c>AgeAtStart</c> is null unless the report is from before the start of this server.</summary>
+    private sealed record Heard(ProjectionReport Report, long LagMs, bool IsLagAtLeast, long At, TimeSpan? AgeAtStart);
 }
