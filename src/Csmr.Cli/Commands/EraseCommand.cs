@@ -26,16 +26,17 @@ internal static class EraseCommand
             // A day counts to its end. The copies are listed first, so that those from the time of the job are not among them.
             beforeMs += given?.Contains('T', StringComparison.Ordinal) == false ? TimeSpan.MillisecondsPerDay : 0;
             var gateway = result.GetRequiredValue(url);
-            var copies = await new OlderCopies(screen, gateway, beforeMs, cancellation).ListAsync();
+            var older = new OlderCopies(screen, gateway, beforeMs, cancellation);
+            var copies = await older.ListAsync();
             var request = GatewayRequest.Post("/v1/cluster/erase", new { graceSeconds = result.GetValue(grace) });
-            return await JobFollower.FollowAsync(screen, gateway, request, cancellation, _ =>
+            return await JobFollower.FollowAsync(screen, gateway, request, cancellation, async _ =>
             {
+                await older.AddProjectionsAsync();
                 screen.Print(copies.Count == 0
                     ? "The cluster has no older checkpoint, backup, job, workflow or failed message."
                     : "These are older than the deletion, and may still have the data:");
                 copies.ForEach(copy => screen.Print($"  {copy}"));
                 screen.Print("Later calls and messages that still wait keep their arguments.");
-                return Task.CompletedTask;
             });
         });
         return command;

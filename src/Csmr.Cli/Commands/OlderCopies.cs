@@ -12,6 +12,8 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
     private const int NamedMax = 20;
 
     private readonly List<string> _lines = [];
+    private readonly long _deletedAtMs = Math.Min(beforeMs, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
+    private bool _hasEntities;
 
     public async Task<List<string>> ListAsync()
     {
@@ -31,12 +33,35 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             await ListWorkflowsAsync();
         }
 
-        if (services.Any(static one => one.IsEntity == true))
+        _hasEntities = services.Any(static one => one.IsEntity == true);
+        if (_hasEntities)
         {
             await ListMessagesAsync();
         }
 
         return _lines;
+    }
+
+    /// <summary>Adds to that list the tables that may lack the deletion. They catch up, so ask after the erasure.</summary>
+    public async Task AddProjectionsAsync()
+    {
+        var sinceMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() - _deletedAtMs;
+        var all = _hasEntities ? await AskAsync<ServersAnswer>("projections", GatewayRequest.Get("/v1/servers")) : null;
+        foreach (var projection in all?.Projections ?? [])
+        {
+            var reason = projection switch
+            {
+                { IsSilent: true } => "no program runs it",
+                { Problem: not null } => "it cannot go on",
+                { FailedRows: > 0 } => "it has rows that cannot be written",
+                _ when projection.LagMs >= sinceMs => $"it is {projection.LagMs / 1000} s behind",
+                _ => null,
+            };
+            if (reason is not null)
+            {
+                _lines.Add($"the table of projection {projection.Name}: {reason}");
+            }
+        }
     }
 
     private static string Name(IReadOnlyCollection<string> first, long count) =>

@@ -45,6 +45,37 @@ public sealed class EraseCommandTests
     }
 
     [Theory]
+    [InlineData(2_000, 0, "null", false, null)]
+    [InlineData(2_000, 1, "null", false, "it has rows that cannot be written")]
+    [InlineData(2_000, 0, "\"locked\"", false, "it cannot go on")]
+    [InlineData(2_000, 0, "null", true, "no program runs it")]
+    [InlineData(7_200_000, 0, "null", false, "it is 7200 s behind")]
+    public async Task Erase_NamesAProjection_ThatMayLackTheDeletion(long lagMs, int failedRows, string problem, bool isSilent, string? line)
+    {
+        var projection = FormattableString.Invariant($$"""
+            {"name": "mails", "lagMs": {{lagMs}}, "failedRows": {{failedRows}}, "problem": {{problem}},
+             "isSilent": {{(isSilent ? "true" : "false")}} }
+            """);
+        (string, string)[] answers =
+        [
+            (Ok, """{"jobs": []}"""),
+            (Ok, """{"checkpoints": []}"""),
+            ("409 Conflict", "{}"),
+            (Ok, """{"services": [{"name": "customers", "machine": "customer", "isEntity": true}]}"""),
+            (Ok, """{"groups": [], "failed": []}"""),
+            ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
+            (Ok, $$"""{"projections": [{{projection}}]}"""),
+        ];
+        var deletedAt = FormattableString.Invariant($"{TimeProvider.System.GetUtcNow().AddHours(-1):s}Z");
+
+        var (code, output, error, _) = await GatewayDouble.RunAsync("", answers, "erase", "--deleted-at", deletedAt);
+
+        Assert.True(code == 0, error);
+        Assert.Contains(line is null ? "has no older" : $"the table of projection mails: {line}", output, StringComparison.Ordinal);
+        Assert.Equal(line is null, output.Contains("has no older", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("409 Conflict", false)]
     [InlineData("403 Forbidden", true)]
     public async Task Erase_NamesAGapInItsList_ButNotWhatNoServerKeeps(string status, bool isGap)
