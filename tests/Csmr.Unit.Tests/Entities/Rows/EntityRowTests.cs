@@ -24,6 +24,8 @@ public sealed class EntityRowTests
     [InlineData("""{"hue":"red, darkBlue"}""", 0, "'hue' of Kite is \"red, darkBlue\". It must be one of these: Red, DarkBlue.")]
     [InlineData("""{"span":1e50}""", null, "'span' of Kite is 1e50. It must be a number such as 9.99 that a Single can hold.")]
     [InlineData("""{"tail":null}""", null, "'tail' of Kite cannot be null. Give a value, or leave it out.")]
+    [InlineData("""{"hue":"red","span":1,"tail":[],"spare":[],"spann":1}""", 0,
+        "Kite has no member 'spann'. Rename it, or give it to --skip-columns. It has: hue, span, tail, spare.")]
     [InlineData("""{"spann":1}""", null,
         "Kite has no member 'spann'. Rename it, or give it to --skip-columns. It has: hue, span, tail, spare.")]
     public void Row_WithAValueThatTheClassWouldChange_IsRefused(string json, int? migration, string? expected)
