@@ -8,11 +8,16 @@ public interface IRowStore
     /// <summary>The members of a row; null if its value is any JSON.</summary>
     IEnumerable<RowColumn>? Columns { get; }
 
-    /// <summary>Makes a reader for the items of a checkpoint of a certain time.</summary>
-    RowReader BeginExport(long atMs);
+    /// <summary>Reads the items of a checkpoint.</summary>
+    /// <param name="items">The items.</param>
+    /// <param name="atMs">The time of the checkpoint.</param>
+    IEnumerable<Row> ReadRows(IEnumerable<StateItem> items, long atMs);
+
+    /// <summary>Makes a reader for one export. It may keep what one part says about the next ones.</summary>
+    RowReader BeginExport(long atMs) => items => ReadRows(items, atMs);
 
     /// <summary>G14: tells why no row of an export with this <see cref="Row.Class"/> can be stored; null if they may.</summary>
-    string? FindMisfit(string described);
+    string? FindMisfit(string described) => null;
 
     /// <summary>Makes the update that stores a row. Its result is false if the key exists and stays. Any thread may call it.</summary>
     /// <returns>Null, or why the row cannot be stored.</returns>

@@ -17,9 +17,7 @@ public sealed class KvMachineType : IStateMachineType, IRowStore
 
     IEnumerable<RowColumn>? IRowStore.Columns => null;
 
-    RowReader IRowStore.BeginExport(long atMs) => items => KvRows.Read(items, atMs);
-
-    string? IRowStore.FindMisfit(string described) => null;
+    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => KvRows.Read(items, atMs);
 
     string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
         KvRows.TryMakeUpdate(row, replaces, settings, out update);

@@ -176,6 +176,8 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     bool IComparedBuild.MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows) =>
         earlier is EntityType entity && Migrations.Last > entity.Migrations.Last && FindMisfit(entity, isCalledByWorkflows) is null;
 
+    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => ExportedRows.ReadStates(items);
+
     RowReader IRowStore.BeginExport(long atMs) => new ExportedRows().Read;
 
     string? IRowStore.FindMisfit(string described) => Rows.Gates.FindMisfit(described);
