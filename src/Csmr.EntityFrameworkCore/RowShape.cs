@@ -3,6 +3,7 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -91,7 +92,8 @@ internal sealed class RowShape : ExpressionVisitor
             }
 
             var fields = IsOfFramework(type) ? [] : ListFields(type).Select(static field => field.FieldType);
-            foreach (var inner in (Type?[])[type.GetElementType(), type.BaseType, .. type.GenericTypeArguments, .. fields])
+            var derived = type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(static one => one.DerivedType);
+            foreach (var inner in (Type?[])[type.GetElementType(), type.BaseType, .. type.GenericTypeArguments, .. fields, .. derived])
             {
                 Find(inner, depth + 1);
             }

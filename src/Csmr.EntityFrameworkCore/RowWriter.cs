@@ -159,6 +159,13 @@ internal sealed class RowWriter<TRow>(DbContext db, RowModel model, Cancellation
 
         Track(rows);
         await db.SaveChangesAsync(token).ConfigureAwait(false);
+
+        // A later change or deletion would not find such a row.
+        var stored = await FindAsync(rows.Select(static one => one.Key)).ConfigureAwait(false);
+        if (stored.Except(rows.Select(static one => one.Key)).FirstOrDefault() is { } changed)
+        {
+            throw new InvalidOperationException($"The table stores this key as '{changed}'. Give its key a column that keeps each text.");
+        }
     }
 
     // The rows in the tables of owned types are deleted and added again. No other table can refer to them.

@@ -223,7 +223,8 @@ internal sealed partial class RowMaker
             return _values.TryWrite(value, member, place, json);
         }
 
-        if (member.IsNullable && value.Form != ValueForm.Missing)
+        // The parameter of a migration may have a default, which is not the null of an export.
+        if ((member.IsNullable || member.Before is not null) && value.Form != ValueForm.Missing)
         {
             json.WriteNull(member.Name);
         }

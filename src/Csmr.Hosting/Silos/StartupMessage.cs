@@ -19,7 +19,7 @@ internal static class StartupMessage
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Prints the lines as soon as every group can answer calls, but after 30 s at the latest.</summary>
+    /// <summary>Prints the lines when every group can answer calls, or after 30 s. A switch of builds may take longer.</summary>
     /// <param name="options">The options.</param>
     /// <param name="plan">The plan.</param>
     /// <param name="silos">The silos.</param>
@@ -50,9 +50,11 @@ internal static class StartupMessage
             await Task.Delay(Pause, CancellationToken.None);
         }
 
-        if (options.Role == ServerRole.All && plan.Groups.Any(static group => group.Build is not null))
+        var withBuilds = plan.Groups.Where(static group => group.Build is not null).Select(static group => group.Id.Name).ToHashSet();
+        if (options.Role == ServerRole.All && withBuilds.Count > 0)
         {
-            await RefusedBuilds.RequireNoneAsync(view, () => watch.Elapsed >= Patience || stop.IsCancellationRequested || silos.IsStopping);
+            await RefusedBuilds.RequireNoneAsync(
+                view, withBuilds, () => watch.Elapsed >= Patience, () => stop.IsCancellationRequested || silos.IsStopping);
         }
 
         var state = options.Role == ServerRole.Replica ? "is running"

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.Loader;
+using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 using Csmr.Machines;
 using Csmr.UserCode.Entities;
@@ -88,11 +89,20 @@ internal sealed class BuildComparison
             place.IsRemoved ? null : place.DescribeLoss($"For a rename, give the parameter its old name: [StoredName(\"{place.Name}\")].");
     }
 
+    // A call that is older than a parameter gets its default.
+    private static string? FindInWaiting(MethodShape was, MethodShape now) => FindInParameters(was, now) ?? First(
+        from known in was.Parameters
+        join kept in now.Parameters on known.Name equals kept.Name
+        let place = new StoredPlace(known.Name, $"{now.Class.Class}.{now.Name}", now.Class) { ConfirmedBefore = was.Class }
+        where !known.IsRequired && known.Initial is not null && !InitialValues.Agree(known, kept) && !place.IsRetyped
+        select $"The default of '{known.Name}' of {place.Owner} was {InitialValues.Show(known)}, and waiting calls may rely on it. Keep "
+            + $"it, and let new calls give the value. If none relies on it, put [RetypedMembers(\"{known.Name}\")] at {now.Class.Class}.");
+
     // An empty migration would mark the entities of an old checkpoint as migrated. Builds for 1.3.0 have no way to say what they mean.
     private string? FindEmptied() => (
         from was in _earlier.Migrations
         join now in _next.Description.Migrations on was.Number equals now.Number
-        where now.IsEmpty && !was.IsEmpty && CodeRules.GetLevel(_next.Class) >= Levels.DescribesClasses
+        where StoredValues.IsEmptied(was, now, _next.Description) && CodeRules.GetLevel(_next.Class) >= Levels.DescribesClasses
         where !Array.Exists(_next.Migrations.All, one => one.Number == now.Number && one.IsRetired)
         select $"{Class}.{now.Method} is empty, so an older entity would count as migrated and stay as it is. Keep its code, or write "
             + $"[Migration({now.Number}, IsRetired = true)].").FirstOrDefault();
@@ -118,13 +128,20 @@ internal sealed class BuildComparison
         }
 
         var place = new StoredPlace(parameter.Name, title, Confirmed);
-        return was.Converter is not null ? null
-            : place.DescribeRetype(TypeChanges.FindMovedItem(was.Items, parameter.Items))
-                ?? _states.Compare(was.Type, parameter.Type, place);
+        if (was.Converter is not null)
+        {
+            var isRaw = parameter.Type.Plain is { Choices: null, Kind: JsonTypeInfoKind.None } plain && plain.Is(TypeTraits.OfDotNet);
+            return isRaw || place.IsRetyped ? null : $"'{parameter.Name}' was written by the converter {was.Converter}, which {title} "
+                + $"does not use. Let it take a JsonElement, a text or a number. If it reads the values right, put "
+                + $"[RetypedMembers(\"{parameter.Name}\")] at {Class}.";
+        }
+
+        return place.DescribeRetype(TypeChanges.FindMovedItem(was.Items, parameter.Items))
+            ?? _states.Compare(was.Type, parameter.Type, place);
     }
 
     private string? FindInLaterCall(MethodShape was) => _next.FindMethod(was.StoredName, Levels.Newest) is { } now
-        ? FindInParameters(was, _shapes.Describe(now.Method))
+        ? FindInWaiting(was, _shapes.Describe(now.Method))
         : FindLostMethod(was.StoredName, $"the later calls of {Class}", Confirmed);
 
     // The next build may lack the receiver, or its whole assembly.
@@ -139,7 +156,7 @@ internal sealed class BuildComparison
         var name = was.StoredName;
         var methods = EntityMethod.ListMethods(receiver).Where(one => EntityMethod.GetStoredName(one) == name || one.Name == name);
         return methods.Select(one => ReceivingMethods.Find(receiver, one.Name, out _)).FirstOrDefault() is { } now
-            ? FindInParameters(was, _shapes.Describe(now))
+            ? FindInWaiting(was, _shapes.Describe(now))
             : FindLostMethod(name, $"the methods of {receiver.Name} that get messages", Confirmations.Of(receiver));
     }
 
@@ -170,8 +187,8 @@ internal sealed class BuildComparison
     private string? FindInPayload(PayloadShape was, List<PayloadShape> named, StoredPlace place)
     {
         var gained = named.FindAll(
-            now => named.Count == 1 || !Array.Exists(_earlier.Payloads, one => one.Name == now.Name && one.TypeName == now.TypeName));
-        var successor = named.Find(now => now.TypeName == was.TypeName)
+            now => named.Count == 1 || !Array.Exists(_earlier.Payloads, one => one.Name == now.Name && one.Signature == now.Signature));
+        var successor = named.Find(now => now.Signature == was.Signature) ?? gained.Find(now => now.TypeName == was.TypeName)
             ?? (was.Name is not null && gained is [var only] ? only : null)
             ?? (was.FullName is null ? gained.Where(now => CountShared(now) > 0).MaxBy(CountShared) : null);
         var unsent = successor is null && was.FullName is not null ? FindAssembly(was.Assembly)?.GetType(was.FullName) : null;

@@ -14,7 +14,8 @@ namespace Csmr.UserCode.Builds;
 /// It has two steps. <see cref="BuildComparison"/> compares the description of the build that wrote the data with the next one.
 /// <see cref="StoredValues"/> then looks at each state, if that comparison has left a doubt. Data with the next build's own description
 /// always pass, so nothing here can stop the restore of a backup with the program that made it. Data without a description come from
-/// an earlier release. Each such state is read and migrated on trial. Not thread-safe.
+/// an earlier release. Each such state is read and migrated on trial, and so are those with computed members or new confirmations.
+/// Not thread-safe.
 /// </remarks>
 internal sealed class DataGate : IDataGate
 {
@@ -26,7 +27,9 @@ internal sealed class DataGate : IDataGate
     private ClassDescription? _earlier;
     private byte[] _described = [];
     private StoredValues _values;
-    private bool _mayComputeOtherwise = true;
+    private bool _isOwn;
+    private bool _doubtsMembers = true;
+    private bool _triesOut = true;
 
     /// <summary>Makes a gate for data that bring their description, or have none.</summary>
     public DataGate(EntityType next, bool isCalledByWorkflows)
@@ -43,12 +46,11 @@ internal sealed class DataGate : IDataGate
         _isRollout = true;
         Use(running.Description);
         Misfit ??= ComputedCode.FindChange(running.Description, next) is { } change ? new BuildMisfit(change) : null;
-        _mayComputeOtherwise = false;
     }
 
     public BuildMisfit? Misfit { get; private set; }
 
-    public bool NeedsItems { get; private set; } = true;
+    public bool NeedsItems => _doubtsMembers || _triesOut;
 
     /// <summary>The names that a described state may have at its top.</summary>
     public IReadOnlySet<string> StoredNames { get; private set; } = new HashSet<string>();
@@ -66,7 +68,7 @@ internal sealed class DataGate : IDataGate
             return Misfit is { IsOfOtherGroups: true } ? Misfit.Text : null;
         }
 
-        if (Misfit is not null || _described.SequenceEqual(_next.DescriptionBytes) || OutboxCodec.IsMessage(item))
+        if (Misfit is not null || _isOwn || OutboxCodec.IsMessage(item))
         {
             return Misfit?.Text;
         }
@@ -90,7 +92,7 @@ internal sealed class DataGate : IDataGate
 
     /// <summary>Judges the members of a state that is not stored in a cluster, such as a row of a file. Any thread may call it.</summary>
     public string? FindInMembers(JsonElement state, int passed) =>
-        _next.FindLostMigration([passed]) ?? (NeedsItems || passed != _earlier?.LastMigration ? _values.Find(state, passed) : null);
+        _next.FindLostMigration([passed]) ?? (MayDiffer(passed) ? _values.Find(state, passed) : null);
 
     private static string? FindOtherComputed(EntityBytes stored, EntityBytes again)
     {
@@ -104,21 +106,26 @@ internal sealed class DataGate : IDataGate
 
     private void Use(ClassDescription earlier)
     {
+        var now = _next.Description;
         var comparison = new BuildComparison(earlier, _next);
         _earlier = earlier;
         StoredNames = earlier.ListStoredNames();
         _values = new StoredValues(earlier, _next);
-        _mayComputeOtherwise = ComputedCode.FindChange(earlier, _next) is not null;
-        Misfit = comparison.Find(_isCalledByWorkflows);
-        NeedsItems = comparison.HasDoubts || _values.DoubtsMigrations;
+        _isOwn = (earlier with { Leftovers = null }).Write().SequenceEqual((earlier.Module == Guid.Empty ? now.ForRows() : now).Write());
+        Misfit = _isOwn ? null : comparison.Find(_isCalledByWorkflows);
+        _doubtsMembers = !_isOwn && (comparison.HasDoubts || _values.DoubtsMigrations);
+
+        // The same code may compute another value, and a confirmation may be wrong, above all for an old backup.
+        _triesOut = !_isOwn && (now.Computed.Count > 0 || now.Confirmed.Except(earlier.Confirmed).Any());
     }
+
+    private bool MayDiffer(int passed) => _doubtsMembers || (!_isOwn && passed != _earlier?.LastMigration);
 
     private string? FindInState(string key, EntityBytes stored)
     {
         var passed = StateMarks.ReadMigration(stored.Json.Span);
-        var mayDiffer = NeedsItems || passed != _earlier?.LastMigration;
-        var flaw = mayDiffer ? FindInMembers(JsonElement.Parse(StateMarks.Remove(stored.Json.Span)), passed) : null;
-        return flaw ?? (_earlier is null || _mayComputeOtherwise ? TryOut(key, stored, passed) : null);
+        var flaw = MayDiffer(passed) ? FindInMembers(JsonElement.Parse(StateMarks.Remove(stored.Json.Span)), passed) : null;
+        return flaw ?? (_triesOut ? TryOut(key, stored, passed) : null);
     }
 
     private string? TryOut(string key, EntityBytes stored, int passed)
@@ -128,7 +135,7 @@ internal sealed class DataGate : IDataGate
         {
             if (run.Compute(steps: null) is { } fault)
             {
-                return _earlier is null && MigrationRun.HasFailed(fault) ? BuildMisfit.NameMigration(fault.Message) : null;
+                return MigrationRun.HasFailed(fault) ? BuildMisfit.NameMigration(fault.Message) : null;
             }
         }
         catch (Exception cause) when (!LocalFailures.IsOfProcess(cause))

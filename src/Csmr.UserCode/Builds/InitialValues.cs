@@ -11,15 +11,32 @@ internal static class InitialValues
         + "an empty migration, which stores it in each entity, and wait until that has ended.";
 
     /// <summary>Names the member and both values; null if they are equal.</summary>
-    public static string? FindChange(MemberShape was, MemberShape now, string owner) =>
-        was.Initial is null || now.Initial is null || Agree(JsonElement.Parse(was.Initial), JsonElement.Parse(now.Initial), now.Type)
+    public static string? FindChange(MemberShape was, MemberShape now, string owner)
+    {
+        if (was.Initial is null || now.Initial is null)
+        {
+            return was.InitialCode == now.InitialCode ? null : $"'{now.Name}' of {owner}, whose initializer has other code";
+        }
+
+        return was.InitialClass == now.InitialClass && Agree(was, now)
             ? null
-            : $"'{now.Name}' of {owner}, whose initial value was {Suggestion.Shown(was.Initial)} and is {Suggestion.Shown(now.Initial)}";
+            : $"'{now.Name}' of {owner}, whose initial value was {Show(was)} and is {Show(now)}";
+    }
+
+    /// <summary>Whether two members, or parameters, have initial values with the same meaning.</summary>
+    public static bool Agree(MemberShape was, MemberShape now) => was.Initial is not null && now.Initial is not null
+        && Agree(JsonElement.Parse(was.Initial), JsonElement.Parse(now.Initial), now.Type);
+
+    public static string Show(MemberShape member) => Suggestion.Shown(member.InitialClass ?? member.Initial ?? "computed");
 
     // A member that only one of two objects has is a change of its own.
-    private static bool Agree(JsonElement one, JsonElement other, TypeShape type) =>
-        type.Plain.Members is [_, ..] members && one.ValueKind == JsonValueKind.Object && other.ValueKind == JsonValueKind.Object
-            ? members.All(member => !one.TryGetProperty(member.Name, out var was) || !other.TryGetProperty(member.Name, out var now)
-                || Agree(was, now, member.Type))
-            : JsonElement.DeepEquals(one, other);
+    private static bool Agree(JsonElement one, JsonElement other, TypeShape type) => (one.ValueKind, other.ValueKind, type.Plain) switch
+    {
+        (JsonValueKind.Object, JsonValueKind.Object, { Members: [_, ..] members }) => members.All(member =>
+            !one.TryGetProperty(member.Name, out var was) || !other.TryGetProperty(member.Name, out var now)
+            || Agree(was, now, member.Type)),
+        (JsonValueKind.Array, JsonValueKind.Array, { Item: { } item }) => one.GetArrayLength() == other.GetArrayLength()
+            && one.EnumerateArray().Zip(other.EnumerateArray()).All(pair => Agree(pair.First, pair.Second, item)),
+        _ => JsonElement.DeepEquals(one, other),
+    };
 }

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using Csmr.Composition.Findings;
 using Csmr.Machines;
@@ -20,8 +21,7 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
     private readonly ClassDescription _now = next.Description;
 
     /// <summary>Whether the migrations alone are a reason to look at each state.</summary>
-    public bool DoubtsMigrations =>
-        _now.Migrations.Any(one => one.Number > earlier?.LastMigration && one.Taken.Any(taken => earlier.State.Find(taken.Name) is null))
+    public bool DoubtsMigrations => _now.Migrations.Any(one => one.Number > earlier?.LastMigration && one.Taken is [_, ..])
         || (earlier is { LastMigration: > 0 } && !earlier.ForRows().Write().SequenceEqual(_now.ForRows().Write()));
 
     /// <summary>Returns sentences with the advice; null if each of its values means the same.</summary>
@@ -41,10 +41,15 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
             ?? MigrationOrder.FindEarlyRead(uses, state)
             ?? (earlier is null
                 ? Renames.Find(state, next.Class, next.Exact.Types, taken)
-                : WalkMembers(state, earlier.State, _now.State, IsLeftToMigrations));
+                : WalkMembers(state, earlier.State, _now.State, taken.Contains));
+    }
 
-        bool IsLeftToMigrations(string member) => taken.Contains(member)
-            || (!state.TryGetProperty(member, out _) && Array.Exists(uses, one => one.Sets(member)));
+    /// <summary>Whether a migration has lost all its code, and the class still needs that. A later one may take it over.</summary>
+    public static bool IsEmptied(MigrationShape was, MigrationShape now, ClassDescription owner)
+    {
+        var later = Array.FindAll(owner.Migrations, one => one.Number > now.Number);
+        var undone = was.Changed.Except(later.SelectMany(static one => one.Changed));
+        return now.IsEmpty && (was.Taken is [_, ..] || undone.Intersect(owner.ListStoredNames()).Any());
     }
 
     private static string? First(IEnumerable<string?> flaws) => flaws.FirstOrDefault(static flaw => flaw is not null);
@@ -56,7 +61,7 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
     {
         var title = $"{next.Class.Name}.{migration.Method}";
         var before = earlier?.Migrations.FirstOrDefault(one => one.Number == migration.Number);
-        if (before is { IsEmpty: false } && migration.IsEmpty)
+        if (before is not null && IsEmptied(before, migration, _now))
         {
             return $"It needs the migration {title}, which is empty now. Put its code back.";
         }
@@ -71,10 +76,15 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
         {
             if (state.TryGetProperty(parameter.Name, out var value))
             {
-                // A mended migration may take another type, so only the names count there.
-                return before is null && earlier?.State.Find(parameter.Name) is { Converter: null } was
-                    ? Walk(value, was.Type, parameter.Type)
-                    : Renames.Find(value, parameter.Declared!, next.Exact.Types);
+                return FindInTaken(value, parameter, before);
+            }
+
+            // A null for a member that has none tells the code that the entity lacks it.
+            if (before is null && migration.Changed is [_, ..] && earlier?.State.Find(parameter.Name) is { } lacked
+                && (parameter.IsRequired || !(InitialValues.Agree(lacked, parameter) || TellsLack(lacked, parameter))))
+            {
+                return $"It lacks '{parameter.Name}', whose initial value was {InitialValues.Show(lacked)}. The migration {title} would "
+                    + "not get that. Give its parameter this default, or first store the value in each entity with an empty migration.";
             }
 
             var unknown = state.EnumerateObject().Select(static one => one.Name).Where(name => _now.State.Find(name) is null).Except(taken);
@@ -82,6 +92,20 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
                 ? $"It has '{meant}', but the migration {title} takes '{parameter.Name}'. Correct that name, or take both."
                 : null;
         }
+    }
+
+    private static bool TellsLack(MemberShape member, MemberShape parameter) =>
+        parameter.Initial == "null" && member.Nullability == NullabilityState.NotNull;
+
+    // A mended migration may take another type, so only the names count there.
+    private string? FindInTaken(JsonElement value, MemberShape parameter, MigrationShape? before)
+    {
+        var was = before is null ? earlier?.State.Find(parameter.Name) : Array.Find(before.Taken, one => one.Name == parameter.Name);
+        var isKnown = was is { Converter: null } && (before is null || IsUnchanged(was.Type, parameter.Type));
+        return isKnown ? Walk(value, was!.Type, parameter.Type) : Renames.Find(value, parameter.Declared!, next.Exact.Types);
+
+        bool IsUnchanged(TypeShape one, TypeShape other) =>
+            new TypeChanges(StoredForm.State).Compare(one, other, new StoredPlace(parameter.Name, "", _now.State.Confirmed)) is null;
     }
 
     private string? Walk(JsonElement value, TypeShape? wasDeclared, TypeShape nowDeclared)

@@ -91,7 +91,10 @@ internal sealed class TypeChanges(StoredForm form)
         var moved = known.Where(one => kept.GetValueOrDefault(one.Key, one.Value) != one.Value && kept.ContainsValue(one.Value))
             .Select(one => place.DescribeRetype($"has stored {one.Key} as {one.Value}, which now means another member"))
             .FirstOrDefault();
-        return moved
+        var widened = was.Parts?.Where(one => now.Parts?.GetValueOrDefault(one.Key, one.Value) is { } parts && parts != one.Value)
+            .Select(one => place.DescribeRetype($"has stored {one.Key} for {one.Value}, which now means {now.Parts![one.Key]}"))
+            .FirstOrDefault();
+        return moved ?? widened
             ?? lost?.DescribeLoss($"For a rename, give the new member the stored name: [JsonStringEnumMemberName(\"{lost.Name}\")].");
     }
 
@@ -164,7 +167,7 @@ internal sealed class TypeChanges(StoredForm form)
         if (was.Converter is not null || now.Converter is not null)
         {
             var isSame = was.Converter == now.Converter && was.Type.Name == now.Type.Name;
-            return isSame ? FindInChoices(was.Type, now.Type, place) : place.DescribeRetype("has another converter or type");
+            return isSame ? Find(was.Type, now.Type, place) : place.DescribeRetype("has another converter or type");
         }
 
         // Code without nullable annotations says nothing. But the reader of an argument refuses a null by its own annotation.
@@ -172,7 +175,10 @@ internal sealed class TypeChanges(StoredForm form)
             ? was.Nullability != NullabilityState.NotNull
             : was.Nullability == NullabilityState.Nullable;
         var losesNull = wasNullable && now.Nullability == NullabilityState.NotNull && (form == StoredForm.Argument || !IsStruct(now));
+        var losesNullItems = form == StoredForm.State && now.Type.Item?.Is(TypeTraits.Struct) == false
+            && (was.ItemNullability, now.ItemNullability) is (NullabilityState.Nullable, NullabilityState.NotNull);
         var change = losesNull ? "cannot be null any more"
+            : losesNullItems ? "cannot have null items any more"
             : form == StoredForm.Argument ? FindInDeclaration(was, now)
             : FindMovedItem(was.Items, now.Items);
         return place.DescribeRetype(change) ?? (form == StoredForm.Payload && now.IsComputed ? null : Find(was.Type, now.Type, place));
@@ -216,7 +222,7 @@ internal sealed class TypeChanges(StoredForm form)
         foreach (var (name, derived) in was.Derived ?? [])
         {
             var named = new StoredPlace(name, $"the derived classes of {now.Confirmed.Class}", now.Confirmed);
-            var flaw = now.Derived?.GetValueOrDefault(name) is { } kept ? Find(derived, kept, place)
+            var flaw = now.Derived?.GetValueOrDefault(name) is { } kept ? FindInNamed(name, derived, kept)
                 : named.IsRemoved ? null
                 : named.DescribeLoss("Keep that name in [JsonDerivedType].");
             if (flaw is not null)
@@ -226,5 +232,11 @@ internal sealed class TypeChanges(StoredForm form)
         }
 
         return null;
+
+        // The class is still there, and its earlier name now belongs to another one.
+        string? FindInNamed(string name, TypeShape derived, TypeShape kept) =>
+            derived.Name != kept.Name && now.Derived!.Values.Any(one => one.Name == derived.Name)
+                ? place.DescribeRetype($"has stored {derived.Name} as {name}, which now means {kept.Name}")
+                : Find(derived, kept, place);
     }
 }

@@ -13,8 +13,6 @@ internal sealed class MigrationUse(MigrationMethod migration, List<MethodFacts> 
     /// <summary>The stored fields of the class.</summary>
     public StoredField[] Fields => fields;
 
-    public bool UsesNoField => !Array.Exists(fields, Touches) && !reached.Exists(static one => one.Reflects);
-
     /// <summary>Lists those of a class, by number.</summary>
     public static MigrationUse[] List(EntityCode code)
     {
@@ -25,7 +23,7 @@ internal sealed class MigrationUse(MigrationMethod migration, List<MethodFacts> 
 
     public bool Has(StoredField stored, params string[] codes) => Find(stored).Any(one => one.Is(codes));
 
-    public bool Sets(string member) => Array.Exists(fields, field => field.Name == member && Has(field, "stfld"));
+    public string[] ListChanged() => [.. fields.Where(MayChange).Select(static one => one.Name)];
 
     public bool Touches(StoredField stored) => Find(stored).Any();
 

@@ -22,8 +22,10 @@ internal sealed class ClassDescriber(EntityType entity)
 
     public ClassDescription Describe() => new()
     {
+        Module = entity.Code.Written.Module.ModuleVersionId,
         State = _states.Of(entity.Class),
         Migrations = Array.ConvertAll(entity.Migrations.All, Describe),
+        Confirmed = [.. _states.Made.SelectMany(static type => type.Confirmed.List()).Distinct().Order(StringComparer.Ordinal)],
         Computed = ComputedCode.Hash(entity),
         LaterCalls = [.. ListCalledLater().Select(one => Describe(one.Method))],
         Sent = Describe(Code.SelectMany(static facts => facts.Messages)),
@@ -51,7 +53,7 @@ internal sealed class ClassDescriber(EntityType entity)
     {
         Number = migration.Number,
         Method = migration.Method.Name,
-        IsEmpty = !migration.Taken.Any() && Array.Find(entity.MigrationUses, one => one.Migration.Number == migration.Number)!.UsesNoField,
+        Changed = Array.Find(entity.MigrationUses, one => one.Migration.Number == migration.Number)!.ListChanged(),
         Taken = [.. migration.Parameters.Where(static one => one.Member is not null).Select(one => _states.Of(one.Parameter, one.Member!))],
     };
 
@@ -73,6 +75,9 @@ internal sealed class ClassDescriber(EntityType entity)
         Kind = payload.Kind,
         Name = payload.Name,
         TypeName = payload.TypeName,
+        Signature = payload.IsAnonymous
+            ? $"{payload.TypeName} {string.Join(',', payload.Type.GenericTypeArguments.AsEnumerable())}"
+            : $"{payload.Type}",
         FullName = payload.IsAnonymous ? null : payload.Type.FullName ?? payload.Type.Name,
         Assembly = NameAssembly(payload.Type),
         Type = Calls.Of(payload.Type),

@@ -16,7 +16,13 @@ internal sealed record ClassDescription
         MaxDepth = 2000,
     };
 
+    /// <summary>The id that the compiler has given the assembly. So another build never has the same description.</summary>
+    public Guid Module { get; init; }
+
     public TypeShape State { get; init; } = null!;
+
+    /// <summary>One text for each change that the types of the state confirm.</summary>
+    public string[] Confirmed { get; init; } = [];
 
     /// <summary>Sorted by number.</summary>
     public MigrationShape[] Migrations { get; init; } = [];
@@ -43,6 +49,7 @@ internal sealed record ClassDescription
     [JsonIgnore]
     public int LastMigration => Migrations is [.., var last] ? last.Number : 0;
 
+    /// <summary>Reads its JSON.</summary>
     /// <exception cref="JsonException">The bytes are no description.</exception>
     public static ClassDescription Read(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize<ClassDescription>(json, Format) is { State: not null } read ? read : throw new JsonException();
@@ -64,8 +71,11 @@ internal sealed class MigrationShape
 
     public string Method { get; init; } = "";
 
-    /// <summary>Whether it takes nothing, and uses no field.</summary>
-    public bool IsEmpty { get; init; }
+    /// <summary>The stored members that its code may change.</summary>
+    public string[] Changed { get; init; } = [];
+
+    [JsonIgnore]
+    public bool IsEmpty => Taken is [] && Changed is [];
 
     /// <summary>The parameters, by the stored members that they take.</summary>
     public MemberShape[] Taken { get; init; } = [];
@@ -101,6 +111,9 @@ internal sealed class PayloadShape
     public string? Name { get; init; }
 
     public string TypeName { get; init; } = "";
+
+    /// <summary>Unlike <see cref="TypeName"/>, it differs for any two types of one build.</summary>
+    public string Signature { get; init; } = "";
 
     /// <summary>Null for an anonymous type.</summary>
     public string? FullName { get; init; }

@@ -38,6 +38,9 @@ internal sealed class TypeShape
     /// <summary>The JSON of each member of an enum, by its name.</summary>
     public OrderedDictionary<string, string>? Choices { get; init; }
 
+    /// <summary>For flags: the single flags that each member has, all by their JSON.</summary>
+    public OrderedDictionary<string, string>? Parts { get; init; }
+
     /// <summary>The member that names a derived class.</summary>
     public string? Mark { get; init; }
 
@@ -69,7 +72,7 @@ internal sealed class MemberShape
 {
     public string Name { get; init; } = "";
 
-    /// <summary>Behind a converter, it has only a name, and the choices of an enum.</summary>
+    /// <summary>The choices of an enum are those that its converter writes.</summary>
     public TypeShape Type { get; init; } = null!;
 
     /// <summary>The class that declares it.</summary>
@@ -79,6 +82,9 @@ internal sealed class MemberShape
     public string? Converter { get; init; }
 
     public NullabilityState Nullability { get; init; }
+
+    /// <summary>That of the items, if it is a collection.</summary>
+    public NullabilityState ItemNullability { get; init; }
 
     /// <summary>Whether a reader refuses the JSON without it.</summary>
     public bool IsRequired { get; init; }
@@ -91,8 +97,17 @@ internal sealed class MemberShape
 
     public RuleShape[]? Rules { get; init; }
 
-    /// <summary>In a state: the JSON that it gets if a stored object lacks it. Null if that is unknown.</summary>
+    /// <summary>
+    /// In a state: the JSON that it gets if a stored object lacks it. Null if there is no single one.
+    /// For a parameter: its default.
+    /// </summary>
     public string? Initial { get; init; }
+
+    /// <summary>The class of the initial value; null if it is the declared one.</summary>
+    public string? InitialClass { get; init; }
+
+    /// <summary>See <see cref="Shapes.InitialCode"/>.</summary>
+    public string? InitialCode { get; init; }
 
     /// <summary>Null in a shape that was read from a file.</summary>
     [JsonIgnore]
@@ -114,6 +129,9 @@ internal sealed record Confirmations(string Class)
             ? retyped
             : null,
     };
+
+    public IEnumerable<string> List() => (Removed ?? []).Select(name => $"{Class} removes {name}")
+        .Concat((Retyped ?? []).Select(name => $"{Class} retypes {name} {CountRetypes(name)}"));
 
     public bool IsRemoved(string name) => Removed?.Contains(name) == true;
 

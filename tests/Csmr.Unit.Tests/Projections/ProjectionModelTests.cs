@@ -78,6 +78,21 @@ public sealed class ProjectionModelTests : IDisposable
     }
 
     [Fact]
+    public async Task Key_ThatTheTableWouldChange_FailsAlone()
+    {
+        var settings = Open(static model => model.AddCsmrProjection<SlipRow>().Property(static row => row.Id).HasConversion<Guid>());
+        await settings.CreateAsync();
+        using var table = new PagedTable<SlipRow>(settings);
+        var kept = $"{Guid.AllBitsSet:D}";
+        var changed = $"{Guid.Empty:N}";
+
+        await table.ChangeAsync((kept, new SlipRow(kept, "", 1)), (changed, new SlipRow(changed, "", 2)));
+
+        Assert.Contains("stores this key as", Assert.Single(table.Failures).Value, StringComparison.Ordinal);
+        Assert.Equal([new SlipRow(kept, "", 1)], await settings.ReadAsync<SlipRow>());
+    }
+
+    [Fact]
     public async Task Row_ThatEndsTheTransaction_FailsAlone_WithTheFirstCause()
     {
         var settings = Open(static model => model.AddCsmrProjection<SlipRow>());

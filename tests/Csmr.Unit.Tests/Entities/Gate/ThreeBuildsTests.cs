@@ -91,8 +91,7 @@ public sealed class ThreeBuildsTests
             ? Ways
             : [.. Ways, Way.OldRestore, Way.OldImport];
 
-    /// <param name="Story">The class.</param>
-    /// <param name="Type">Null if the check refuses it.</param>
+    /// <summary>A build of a class. Its type is null if the check refuses it.</summary>
     private sealed record Stage(Story Story, EntityType? Type);
 
     /// <summary>An entity on its way, with the value that each fact must have. Null stands for one that nothing defines.</summary>

@@ -150,6 +150,12 @@ public sealed class CsvTests : IDisposable
     }
 
     [Fact]
+    public void Null_FromBeforeAMigration_ReachesItsParameter() => Assert.Equal(
+        ["""{"key":"k","migration":0,"value":{"note":null}}"""],
+        ImportedFile.Read(
+            [.. "key,note,$migration\nk,,0"u8], [new("note", "text", IsNullable: false, Before: 1, "String")], ImportedFile.Csv));
+
+    [Fact]
     public void Row_FromBeforeAMigration_HasTheTypesOfItsParameters() => Assert.Equal(
         ["""{"key":"a","migration":0,"value":{"price":"12.50"}}""", """{"key":"b","migration":1,"value":{"price":12.50}}"""],
         Import([.. "key,price,$migration\na,12.50,0\nb,12.50,1"u8], Columns));
