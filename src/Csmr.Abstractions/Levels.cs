@@ -79,4 +79,10 @@ public static class Levels
 
     /// <summary>A lock refuses a claim with both <c>shared</c> and <c>places</c>. Before, it ignored the first.</summary>
     public const int IgnoresNoArguments = 11;
+
+    /// <summary>A group that has left the manifest has its records in a file of its own, and an operator can drop it.</summary>
+    public const int DropsServices = 11;
+
+    /// <summary>An operator can delete an entity without running code of its class.</summary>
+    public const int DeletesAnyKey = 11;
 }

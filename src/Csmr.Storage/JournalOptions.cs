@@ -75,7 +75,7 @@ public sealed record JournalOptions
     {
         for (var i = 0; i < records.Count; i++)
         {
-            Invariant.Require(records[i].Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Removed, "J2");
+            Invariant.Require(records[i].Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Parked, "J2");
             if (records[i].Payload.Length is var bytes && bytes > PayloadBytesMax)
             {
                 throw new ArgumentException(

@@ -31,7 +31,6 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     private readonly SegmentRetirement _retirement;
     private readonly EntryIndex _entries;
     private readonly EntryReader _entryReader;
-    private readonly Dictionary<GroupId, List<JournalRecord>> _recovered;
 
     // Guards all fields below. Never held during disk operations.
     private readonly Lock _gate = new();
@@ -59,7 +58,8 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     {
         Level = opened.Level;
         (_options, _directory, _allocator, _remover, _tail) = (options, opened.Directory, opened.Allocator, opened.Remover, opened.Tail);
-        (_retention, _recovered) = (opened.Content.Retention, opened.Content.Records);
+        _retention = opened.Content.Retention;
+        Unrecovered = new(opened.Content.Records);
         _retirement = new SegmentRetirement(_retention, _remover, FlushAsync, ReleaseKept) { Current = _tail.End.Segment };
         _entries = opened.Content.Entries;
         _entryReader = opened.Reader;
@@ -111,7 +111,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
                 throw new InvalidOperationException($"the records of group {group} were already recovered; close and reopen the journal to read them again");
             }
 
-            if (!_recovered.Remove(group, out var records))
+            if (!Unrecovered.TryRemove(group, out var records))
             {
                 return [];
             }

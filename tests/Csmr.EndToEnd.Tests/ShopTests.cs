@@ -81,8 +81,8 @@ public sealed class ShopTests(ITestOutputHelper output)
         File.WriteAllText(without, "{apiVersion: csmr/v3, kind: Composition, metadata: {name: shop}, services: {jobs: {machine: queue}}, "
             + "expose: [jobs]}");
         await using var check = ServerProcess.StartCli(["check", without, "--against", saved]);
-        Assert.Equal(1, await check.WaitForExitAsync(Limit));
-        Assert.Contains("stock: the manifest has no such service with the machine 'stock'", check.Output);
+        Assert.Equal(0, await check.WaitForExitAsync(Limit));
+        Assert.Contains("skipped 'stock', because the manifest has no such service", check.Output);
         Assert.Equal(0, await server.TerminateAsync());
         Assert.DoesNotContain("warning", server.Output);
     }

@@ -73,4 +73,5 @@ public sealed record JobAnswer(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? EndedAt,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Error,
     IReadOnlyDictionary<string, long>? Slots,
-    string? Note);
+    string? Note,
+    IReadOnlyList<string>? Skipped = null);

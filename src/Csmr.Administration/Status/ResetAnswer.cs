@@ -2,8 +2,8 @@ using System.Text.Json.Serialization;
 
 namespace Csmr.Administration.Status;
 
-/// <summary>The answer to a reset of lost groups.</summary>
-/// <param name="Groups">The groups that have begun empty.</param>
+/// <summary>The answer to a reset of lost groups, or to the drop of a removed service.</summary>
+/// <param name="Groups">The groups that have begun empty, or are gone.</param>
 /// <param name="Calls">The atomic calls that waited for them.</param>
 public sealed record ResetAnswer(
     [property: JsonRequired] IReadOnlyList<string> Groups, [property: JsonRequired] IReadOnlyList<ResetCall> Calls);

@@ -47,6 +47,8 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(BalanceAnswer))]
 [JsonSerializable(typeof(DrainAnswer))]
 [JsonSerializable(typeof(ResetAnswer))]
+[JsonSerializable(typeof(RemovedServicesAnswer))]
+[JsonSerializable(typeof(DeletedKeyAnswer))]
 [JsonSerializable(typeof(MessagesAnswer))]
 [JsonSerializable(typeof(MessageCountAnswer))]
 [JsonSerializable(typeof(WorkflowsAnswer))]

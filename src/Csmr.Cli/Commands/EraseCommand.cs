@@ -34,7 +34,7 @@ internal static class EraseCommand
                 await older.AddProjectionsAsync();
                 screen.Print(copies.Count == 0
                     ? "The cluster has no older checkpoint, backup, job, workflow or failed message."
-                    : "These are older than the deletion, and may still have the data:");
+                    : "These may still have the data:");
                 copies.ForEach(copy => screen.Print($"  {copy}"));
                 screen.Print("Later calls and messages that still wait keep their arguments.");
             });

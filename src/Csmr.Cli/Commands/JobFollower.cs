@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Csmr.Administration.Status;
+using Csmr.Composition.Plans;
 
 namespace Csmr.Cli.Commands;
 
@@ -79,6 +80,11 @@ internal static class JobFollower
                 if (job.SavedAs is { Length: > 0 } saved)
                 {
                     screen.Print($"the state before it is in checkpoint {saved}");
+                }
+
+                foreach (var service in job.Skipped ?? [])
+                {
+                    screen.Print(SkippedServices.Describe(service));
                 }
 
                 if (job.Note is { Length: > 0 } note)

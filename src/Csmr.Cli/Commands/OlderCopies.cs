@@ -11,6 +11,11 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
 {
     private const int NamedMax = 20;
 
+    // Nobody knows when the last job, workflow, later call or message with the value has gone. So each newer copy counts too.
+    private const string Newer = "if work with the data still waited then, ";
+
+    private static readonly string[] MachinesWithoutWork = ["kv", "lock", "counter", "prng", "registry", "log"];
+
     private readonly List<string> _lines = [];
     private readonly long _deletedAtMs = Math.Min(beforeMs, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
     private bool _hasEntities;
@@ -39,6 +44,7 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             await ListMessagesAsync();
         }
 
+        await ListRemovedAsync();
         return _lines;
     }
 
@@ -70,6 +76,8 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
     private bool IsOlder(string? time) =>
         !DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, out var at) || at.ToUnixTimeMilliseconds() <= beforeMs;
 
+    private string Qualify(string? time) => IsOlder(time) ? "" : Newer;
+
     private async Task<T?> AskAsync<T>(string what, GatewayRequest request, HttpStatusCode? absent = null)
         where T : class
     {
@@ -87,16 +95,19 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
     {
         var all = await AskAsync<JobsAnswer>("unfinished copies", GatewayRequest.Get("/v1/jobs"));
         _lines.AddRange((all?.Jobs ?? [])
-            .Where(job => job is { State: "running", Kind: "backup" or "create" or "export" } && IsOlder(job.StartedAt))
-            .Select(static job => $"the {(job.Kind == "create" ? "checkpoint" : job.Kind)} that was begun at {job.StartedAt}"));
+            .Where(job => job is { State: "running", Kind: "backup" or "create" or "export" })
+            .Select(job => Qualify(job.StartedAt)
+                + $"the {(job.Kind == "create" ? "checkpoint" : job.Kind)} that was begun at {job.StartedAt}"));
     }
 
     // A cluster without a folder for checkpoints refuses the question.
     private async Task ListCheckpointsAsync()
     {
         var all = await AskAsync<CheckpointsAnswer>("checkpoints", GatewayRequest.Get("/v1/checkpoints"), absent: HttpStatusCode.Conflict);
-        _lines.AddRange((all?.Checkpoints ?? []).Where(one => IsOlder(one.CreatedAt))
-            .Select(static one => $"checkpoint {one.Checkpoint} of {one.CreatedAt}: csmr checkpoint delete {one.Checkpoint}"));
+        _lines.AddRange((all?.Checkpoints ?? [])
+            .Where(one => IsOlder(one.CreatedAt) || one.Groups?.All(static group => MachinesWithoutWork.Contains(group.Machine)) != true)
+            .Select(one => Qualify(one.CreatedAt)
+                + $"checkpoint {one.Checkpoint} of {one.CreatedAt}: csmr checkpoint delete {one.Checkpoint}"));
         _lines.AddRange((all?.Unreachable ?? []).Select(static server => $"the checkpoints of {server}, which does not answer"));
     }
 
@@ -116,6 +127,21 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
         {
             _lines.Add($"without them, these newer ones are useless: {Name(dependent, dependent.Length)}");
         }
+
+        string[] newer = [.. (all?.Backups ?? []).Select(static one => one.Backup).Except(older)];
+        if (newer.Length > 0)
+        {
+            _lines.Add($"{Newer}backups in {all!.Place}: {Name(newer, newer.Length)}");
+        }
+    }
+
+    // A gateway of 1.3.0 does not know the question. Its erasure fails with a removed service.
+    private async Task ListRemovedAsync()
+    {
+        var request = GatewayRequest.Get("/v1/cluster/removed-services");
+        var all = await AskAsync<RemovedServicesAnswer>("removed services", request, absent: HttpStatusCode.NotFound);
+        _lines.AddRange((all?.Removed ?? []).Select(static one =>
+            $"the removed service {one.Service} on {string.Join(", ", one.Servers)}: csmr drop-service {one.Service}"));
     }
 
     // A queue does not know when its jobs were added, so each one with jobs or results counts.
@@ -162,6 +188,7 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
         }
     }
 
+    // A message or another workflow may have given the value to one that began after the deletion, so each one counts.
     private async Task ListWorkflowsAsync()
     {
         var first = new List<string>();
@@ -170,9 +197,9 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
         {
             var path = $"{WorkflowCommands.Route}?limit=1000{(from.Length > 0 ? $"&from={Uri.EscapeDataString(from)}" : "")}";
             var page = await AskAsync<WorkflowsAnswer>("workflows", GatewayRequest.Get(path));
-            string[] older = [.. (page?.Instances ?? []).Where(one => one.CreatedAtMs <= beforeMs).Select(static one => one.Key)];
-            first.AddRange(older.Take(NamedMax - first.Count));
-            count += older.Length;
+            string[] keys = [.. (page?.Instances ?? []).Select(static one => one.Key)];
+            first.AddRange(keys.Take(NamedMax - first.Count));
+            count += keys.Length;
             from = page?.Next;
         }
 

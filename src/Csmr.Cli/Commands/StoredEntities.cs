@@ -26,7 +26,20 @@ internal static class StoredEntities
         var told = new HashSet<string>();
         try
         {
-            foreach (var (group, part) in CheckpointFile.Read(checkpoint))
+            var saved = CheckpointFile.ReadHead(checkpoint).Groups;
+            var (skipped, refusal) = SkippedServices.Find(plan, [.. saved.Select(static group => (group.Service, group.Machine))]);
+            if (refusal is not null)
+            {
+                screen.Tell($"csmr: a restore would be refused: {refusal}");
+                return ExitCode.Bad;
+            }
+
+            foreach (var service in skipped)
+            {
+                screen.Tell(SkippedServices.Describe(service));
+            }
+
+            foreach (var (group, part) in CheckpointFile.Read(checkpoint).Where(one => !skipped.Contains(one.Group.Service)))
             {
                 var target = plan.Groups.FirstOrDefault(one => one.Service == group.Service);
                 var machine = target?.Machine;

@@ -59,7 +59,8 @@ internal static class CheckpointAnswers
         job.EndedAtMs is { } endedAtMs ? Text(endedAtMs) : null,
         job.Error,
         job.Slots is { } slots ? new SortedDictionary<string, long>(slots.ToDictionary(), StringComparer.Ordinal) : null,
-        job is { Kind: "restore" or "restore-backup", Slots: not null } ? AfterRestore : null);
+        job is { Kind: "restore" or "restore-backup", Slots: not null } ? AfterRestore : null,
+        job.Skipped);
 
     public static string Text(JobState state) => state switch
     {

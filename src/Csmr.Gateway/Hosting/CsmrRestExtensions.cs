@@ -147,6 +147,11 @@ public static class CsmrRestExtensions
         {
             EraseRoute.Map(app, erasure);
         }
+
+        if (app.Services.GetService<IEntityDeletion>() is { } deletion)
+        {
+            DeleteKeyRoute.Map(app, deletion);
+        }
     }
 
     private static void AddAccess(IServiceCollection services, Plan plan, RestOptions options)

@@ -18,6 +18,10 @@ internal static class UpkeepRoutes
     {
         routes.MapRead("/v1/cluster/balance", context => AnswerBalanceAsync(context, upkeep))
             .RequireAdministration(AdministrationArea.Status, or: AdministrationArea.Members);
+        routes.MapRead("/v1/cluster/removed-services", context => AnswerAsync(context, upkeep.ListRemovedAsync))
+            .RequireAdministration(AdministrationArea.Status, or: AdministrationArea.Checkpoints);
+        routes.MapPost("/v1/cluster/drop-service", context => ResetRoute.DropAsync(context, upkeep))
+            .RequireAdministration(AdministrationArea.Checkpoints);
         var changes = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Members);
         changes.MapPost("/groups/{group}/verify", context =>
             MemberRoutes.ServeAsync(context, plan, group => VerifyAsync(context, group, upkeep)));

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Administration.Erasing;
+using Csmr.Grains.Administration.Removing;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Routing;
 
@@ -52,6 +53,9 @@ internal sealed class BackupListConverter : SiloJsonConverter<BackupList>;
 
 [RegisterConverter]
 internal sealed class ErasureStateConverter : SiloJsonConverter<ErasureState>;
+
+[RegisterConverter]
+internal sealed class ServerGroupsConverter : SiloJsonConverter<ServerGroups>;
 
 [RegisterConverter]
 internal sealed class SiloReportConverter : SiloJsonConverter<SiloReport>;

@@ -5,6 +5,7 @@ using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Administration.Erasing;
 using Csmr.Grains.Administration.Moves;
+using Csmr.Grains.Administration.Removing;
 using Csmr.Grains.Administration.Resets;
 using Csmr.Grains.Administration.Upgrades;
 using Csmr.Grains.Administration.Upkeep;
@@ -62,6 +63,7 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<ReplicaServices>();
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddHostedService<FormedGroupsLoop>();
+        silo.Services.AddHostedService<ParkingLoop>();
         silo.Services.AddHostedService<MemoryLoop>();
         silo.Services.AddHostedService<DiskLoop>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();
@@ -110,6 +112,8 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IKeyMoves, KeyMover>();
         services.TryAddSingleton<Verifier>();
         services.TryAddSingleton<GroupResetter>();
+        services.TryAddSingleton<IRemovalGrain, RemovalGrain>();
+        services.TryAddSingleton<RemovedServices>();
         services.TryAddSingleton<IClusterUpkeep, ClusterUpkeep>();
         services.TryAddSingleton<GroupDigests>();
         services.TryAddSingleton<ClusterUpgrade>();
@@ -221,6 +225,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IErasureGrain, ErasureGrain>();
         services.TryAddSingleton<ClusterErasure>();
         services.TryAddSingleton<IClusterErasure>(static provider => provider.GetRequiredService<ClusterErasure>());
+        services.TryAddSingleton<IEntityDeletion, EntityDeletion>();
         services.AddHostedService<EraseLoop>();
     }
 }

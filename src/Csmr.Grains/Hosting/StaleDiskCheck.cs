@@ -154,8 +154,10 @@ internal sealed partial class StaleDiskCheck(
         return null;
     }
 
-    private static void Remember(IDiskHistory disk, SiloHello? hello)
+    private void Remember(IDiskHistory disk, SiloHello? hello)
     {
+        // The handshake reaches only the silos that have started before this one.
+        ports.Removed?.Invoke()?.NoteDrops(hello?.Drops ?? []);
         if (hello is { Disk: { } other, Marks: { } marks })
         {
             disk.Remember(other, [.. marks.Select(DiskMark.TryParse).OfType<DiskMark>()]);

@@ -68,6 +68,8 @@ internal sealed class LocalReplicas
 
     public FormedGroups Formed => _ports.Formed?.Invoke() ?? _formedInMemory;
 
+    public IRemovedGroups? Removed => _ports.Removed?.Invoke();
+
     /// <summary>Completes when this silo has joined the cluster. Its replicas wait for that.</summary>
     public Task Admitted => _admitted.Task;
 
@@ -79,6 +81,16 @@ internal sealed class LocalReplicas
 
     /// <summary>Whether the silo has announced that it stops in a moment (<see cref="Routing.ReplicaStatus.IsLeaving"/>).</summary>
     public bool IsLeaving { get; set; }
+
+    /// <summary>Whether a group was reset or dropped without this disk.</summary>
+    public bool HasOutdatedData(GroupId group) => Formed.HasMissedReset(group) || Removed?.HasMissedDrop(group) == true;
+
+    /// <summary>Learns from another silo which data are outdated. A reset from before a drop is one of the former group.</summary>
+    public void NoteResetsAndDrops(SiloHello other)
+    {
+        Removed?.NoteDrops(other.Drops ?? []);
+        Formed.NoteResets((other.Resets ?? []).Where(reset => reset.Value > (Removed?.Drops.GetValueOrDefault(reset.Key) ?? 0)));
+    }
 
     /// <summary>Lets the replicas start, because the other silos have accepted this one.</summary>
     public void Admit() => _admitted.TrySetResult();

@@ -259,7 +259,7 @@ internal sealed class PaxosLogGrain(
     // M12: a lost disk may come back after the reset. A slow server may tell that when the replica runs already.
     private bool StopIfReset()
     {
-        var hasMissed = local.Formed.HasMissedReset(_group.Id);
+        var hasMissed = local.HasOutdatedData(_group.Id);
         if (hasMissed)
         {
             Fail(new InvalidDataException(GroupExistence.MissedReset));

@@ -80,6 +80,10 @@ internal sealed record SiloHello(
     [Id(16)]
     public Dictionary<string, long>? Resets { get; init; }
 
+    /// <summary>The number of the last drop of each group that has had one.</summary>
+    [Id(17)]
+    public Dictionary<string, long>? Drops { get; init; }
+
     /// <summary>Describes this silo.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="version">The levels at which this program can work.</param>

@@ -77,6 +77,19 @@ internal sealed class BuildStore
 
     public IBuilds? Find(GroupPlan group) => _running.GetValueOrDefault(group.Id);
 
+    /// <summary>Forgets a dropped group, and deletes the builds that no other one keeps.</summary>
+    public void Remove(GroupId group)
+    {
+        lock (_lock)
+        {
+            _groups.Remove(group.Name);
+            if (File.Exists(IndexPath))
+            {
+                Save();
+            }
+        }
+    }
+
     private static IEnumerable<Dictionary<string, GroupRecord>> ReadIndexes(string data) =>
         Directory.Exists(data) ? Directory.GetDirectories(data).Select(static node => ReadIndex(Path.Combine(node, "builds", Index))) : [];
 

@@ -89,7 +89,16 @@ internal sealed class GroupPropertiesFile
     }
 
     /// <summary>The names of the groups.</summary>
-    public IReadOnlyCollection<string> Groups => _kept.Keys;
+    public IReadOnlyCollection<string> Groups
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _kept.Keys];
+            }
+        }
+    }
 
     /// <summary>Whether a directory is the data directory of a silo.</summary>
     /// <param name="directory">The directory.</param>
@@ -171,7 +180,11 @@ internal sealed class GroupPropertiesFile
             }
             else
             {
-                warn($"group '{name}' has data in {Path.GetDirectoryName(_path)}, but is not in the manifest. The data are kept, but no call can read them. Unfinished atomic calls to the group block their keys until you add it again");
+                var service = name.Split('.')[0];
+                var dropped = plan.Groups.Any(group => group.Service == service) ? name : service;
+                warn($"group '{name}' has data in {Path.GetDirectoryName(_path)}, but is not in the manifest. The data are kept, but no "
+                    + "call can read them. Unfinished atomic calls to the group block their keys until you add it again, "
+                    + $"or delete its data: csmr drop-service {dropped}");
             }
         }
     }
@@ -198,9 +211,21 @@ internal sealed class GroupPropertiesFile
 
             Array.ForEach(left, name => _kept[name] = _kept[name] with { Operations = [] });
             _kept[group.Id.Name] = terms;
-            DurableFile.Replace(_path, file => JsonSerializer.Serialize(file, _kept, Readable));
+            Save();
         }
     }
+
+    /// <summary>Forgets a dropped group. The next one of its name may have other properties.</summary>
+    public void Remove(GroupId group)
+    {
+        lock (_lock)
+        {
+            _kept.Remove(group.Name);
+            Save();
+        }
+    }
+
+    private void Save() => DurableFile.Replace(_path, file => JsonSerializer.Serialize(file, _kept, Readable));
 
     /// <summary>Without a manifest, finds an entity that has come at the same start at which a stored one has gone.</summary>
     private GroupPlan? FindNewClass(GroupProperties gone, Plan plan) =>

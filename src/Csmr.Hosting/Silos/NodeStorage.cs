@@ -9,6 +9,7 @@ using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Storage;
 using Csmr.Storage.Files;
+using Csmr.Storage.Parking;
 using Csmr.Storage.Recovery;
 using Csmr.Storage.Snapshots;
 using Csmr.Storage.Tables;
@@ -31,6 +32,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
     private TableStore? _tables;
     private GroupPropertiesFile? _terms;
     private FormedGroups? _formed;
+    private RemovedGroups? _removed;
     private DiskHistory? _history;
     private BuildStore? _builds;
     private Action<string> _warn = static _ => { };
@@ -49,6 +51,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             OnReplicaStopped = OnReplicaStopped,
             OnReplicaFormed = OnReplicaFormed,
             Formed = () => _formed,
+            Removed = () => _removed,
             Disk = () => _history,
             MeasureDisk = MeasureDisk,
             Level = () => _journal?.Level,
@@ -94,8 +97,15 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             OnWarning = warn,
         });
         PrivateFiles.Close(directory);
-        KeepLevelOfGroups(_journal);
         _formed = FormedGroupsFile.Open(directory);
+        _removed = new RemovedGroups(directory, settings.Plan, new ParkedGroups(_journal, directory))
+        {
+            Formed = _formed,
+            Properties = _terms,
+            DeleteFiles = DeleteFiles,
+            Warn = warn,
+        };
+        KeepLevelOfGroups(_journal);
         _history = OpenHistory(directory);
         _snapshots = SnapshotStore.Open(new SnapshotStoreOptions { Directory = directory, Cluster = settings.Cluster, OnWarning = warn });
         _tables = OpenTables(directory);
@@ -104,7 +114,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
 
     /// <summary>Compares the stored groups with the manifest.</summary>
     /// <exception cref="StartException">Callers would not find the data that are stored here.</exception>
-    public void CheckData() => _terms?.CheckData(settings.Plan, group => GroupOperations.IsIn(_journal!.Peek(group)), _warn);
+    public void CheckData() => _terms?.CheckData(settings.Plan, group => GroupOperations.IsIn(_removed!.Read(group)), _warn);
 
     public async ValueTask DisposeAsync()
     {
@@ -123,6 +133,19 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
     }
 
     private bool Executes(GroupPlan group) => PaxosNode.ReadOwner(_journal!.Peek(group.Id)) is { IsWitness: false };
+
+    private void DeleteFiles(GroupId group)
+    {
+        _snapshots!.Clear(group);
+        if (_snapshots.EraseBefore(group, new Slot(long.MaxValue)))
+        {
+            throw new IOException($"a damaged snapshot of group {group} cannot be deleted");
+        }
+
+        _tables!.GetFolder(group).Delete();
+        _tables.GetFolder(group).DeleteDamaged();
+        _builds!.Remove(group);
+    }
 
     private TableStore OpenTables(string directory)
     {

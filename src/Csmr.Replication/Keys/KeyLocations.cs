@@ -71,6 +71,9 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
     /// <summary>Finds the state machine for the received keys of another group; null if there are none.</summary>
     public IStateMachine? FindReceivedMachine(GroupId originalGroup) => _groups.GetValueOrDefault(originalGroup.Name)?.ReceivedMachine;
 
+    /// <summary>Forgets where the keys of a dropped group were. None of them may be here.</summary>
+    public void Forget(GroupId originalGroup) => _groups.Remove(originalGroup.Name);
+
     /// <summary>Qualifies a footprint with the original group, so that equal keys of different groups do not conflict.</summary>
     public Footprint QualifyFootprint(GroupId originalGroup, Footprint footprint)
     {

@@ -9,6 +9,9 @@ public sealed class LaneRecords(GroupId group, int lanes)
     public IReadOnlyList<GroupId> Names { get; } =
         [group, .. Enumerable.Range(1, lanes - 1).Select(lane => new GroupId(FormattableString.Invariant($"{group}~{lane}")))];
 
+    /// <summary>Gets the group to which a name in the journal belongs.</summary>
+    public static GroupId GetGroup(GroupId lane) => new(lane.Name.Split('~')[0]);
+
     /// <summary>Reads the records of all lanes, and gives each its lane.</summary>
     public IReadOnlyList<JournalRecord> Recover(Func<GroupId, IReadOnlyList<JournalRecord>> read) =>
     [

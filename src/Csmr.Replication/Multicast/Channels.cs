@@ -53,6 +53,9 @@ internal sealed class Channels(GroupId self)
         }
     }
 
+    /// <summary>Forgets a closed channel. The next one to a group of this name begins with the first number.</summary>
+    public void Forget(GroupId group) => _peers.Remove(group.Name);
+
     public IEnumerable<ChannelNumbers> ListNumbers() => _peers.Select(static peer =>
         new ChannelNumbers(
             new GroupId(peer.Key), peer.Value.Trimmed + peer.Value.Unacknowledged.Count, peer.Value.Trimmed, peer.Value.Received));

@@ -20,7 +20,7 @@ public readonly record struct ProvenSlots(Slot After, Slot UpTo)
     /// <summary>Returns the slots after one more record.</summary>
     public ProvenSlots With(JournalRecordKind kind, Slot slot) => kind switch
     {
-        JournalRecordKind.Identity or JournalRecordKind.Removed => default,
+        JournalRecordKind.Identity or JournalRecordKind.Removed or JournalRecordKind.Parked => default,
         JournalRecordKind.Base when slot > UpTo => new ProvenSlots(slot, slot),
         JournalRecordKind.Chosen when slot > UpTo => this with { UpTo = slot },
         _ => this,

@@ -38,6 +38,11 @@ public enum JournalRecordKind : byte
     /// (<see cref="JournalRecord.Removal"/>). Another replica may start behind it.
     /// </summary>
     Removed = 8,
+
+    /// <summary>
+    /// J5: the journal has no records of the group from before this one, and needs no segment for them. No replica writes or reads it.
+    /// </summary>
+    Parked = 9,
 }
 
 /// <summary>The effect of the kinds on earlier records.</summary>
@@ -47,7 +52,7 @@ public static class JournalRecordKinds
     /// <param name="kind">The kind.</param>
     /// <returns>Whether it is.</returns>
     public static bool IsStart(this JournalRecordKind kind) =>
-        kind is JournalRecordKind.Identity or JournalRecordKind.Base or JournalRecordKind.Removed;
+        kind is JournalRecordKind.Identity or JournalRecordKind.Base or JournalRecordKind.Removed or JournalRecordKind.Parked;
 }
 
 /// <summary>One durable fact of one replica.</summary>

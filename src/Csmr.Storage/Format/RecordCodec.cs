@@ -77,7 +77,7 @@ internal static class RecordCodec
             }
 
             var group = reader.VarUInt();
-            if (kind > (byte)JournalRecordKind.Removed || group >= (ulong)groups.Count)
+            if (kind > (byte)JournalRecordKind.Parked || group >= (ulong)groups.Count)
             {
                 throw new WireFormatException($"an entry of kind {kind} for group {group} of {groups.Count}");
             }

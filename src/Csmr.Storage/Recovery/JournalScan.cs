@@ -230,6 +230,12 @@ internal sealed class JournalScan
 
     private void Take(GroupId group, JournalRecord record)
     {
+        if (record.Kind == JournalRecordKind.Parked)
+        {
+            _content.Records.Remove(group);
+            return;
+        }
+
         if (!_content.Records.TryGetValue(group, out var records))
         {
             _content.Records.Add(group, records = []);

@@ -39,7 +39,7 @@ internal sealed class JournalGroup(GroupId group)
                 Invariant.Require(records[i].Slot >= last, "S1");
                 last = records[i].Slot;
             }
-            else if (records[i].Kind == JournalRecordKind.Removed)
+            else if (records[i].Kind is JournalRecordKind.Removed or JournalRecordKind.Parked)
             {
                 last = Slot.None;
             }
@@ -96,7 +96,7 @@ internal sealed class BatchBuffer
             (group.Batch, group.Filling, group.Number) = (this, _filling, _groupCount++);
             Note(group, RecordNote.Of(group.Id, record));
         }
-        else if (record.Kind.IsStart())
+        else if (record.Kind.IsStart() || _notes[group.Note].FirstKind == JournalRecordKind.Parked)
         {
             Note(group, RecordNote.Of(group.Id, record));
         }

@@ -132,6 +132,12 @@ internal sealed class JournalRetention
 
     private void Add(in RecordNote note, in JournalPosition at)
     {
+        if (note.FirstKind == JournalRecordKind.Parked)
+        {
+            _groups.Remove(note.Group);
+            return;
+        }
+
         if (!_groups.TryGetValue(note.Group, out var spans))
         {
             _groups.Add(note.Group, spans = []);

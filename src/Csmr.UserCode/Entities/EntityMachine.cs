@@ -112,6 +112,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return type.Rows.Store(_store, invocation, context);
         }
 
+        if (name == StateOperations.Delete.Name)
+        {
+            return Outcome.Done(Value.Of(_store.Delete(invocation[0].AsString(), context.TimeMs)));
+        }
+
         return Queries.Apply(invocation, context);
     }
 

@@ -144,6 +144,14 @@ internal sealed class EntityStore
         }
     }
 
+    /// <summary>Deletes an entity as its own method would. Returns whether there was one.</summary>
+    public bool Delete(string key, long nowMs)
+    {
+        var exists = Find(key) is not null;
+        Store(key, new EntityChange(State: null, IsDeleted: exists, LaterCalls: [], Messages: []), nowMs);
+        return exists;
+    }
+
     /// <summary>Keeps a later call that its method has refused as a dead message. Returns false if the outbox has no room for it.</summary>
     public bool TryKeepRefused(string key, LaterCall refused, Outcome refusal, in ApplyContext context)
     {

@@ -24,7 +24,7 @@ using Csmr.UserCode.States;
 namespace Csmr.UserCode.Entities;
 
 /// <summary>The state machine of a class with <see cref="EntityAttribute"/>.</summary>
-public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
+public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore, IEntityStoreType
 {
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
@@ -125,6 +125,8 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     internal EntityRows Rows => field ??= new EntityRows(this);
 
     IEnumerable<RowColumn> IRowStore.Columns => Rows.Columns;
+
+    OperationDefinition IEntityStoreType.Delete => StateOperations.Delete;
 
     internal byte[] MemberHashes => field ??= Operations.MemberHashes.Of(StoredNames.OfState(Class, Exact.Types));
 

@@ -58,7 +58,17 @@ internal static class StateOperations
         Fields = [new FieldDefinition("isStored", ValueType.Bool, "Whether it was stored.")],
     });
 
-    public static IEnumerable<OperationDefinition> All => [RunLaterCall, ListLaterCalls, Migrate, Import];
+    /// <summary>A gateway sends it for an operator.</summary>
+    public static OperationDefinition Delete { get; } = Named(RunLaterCall with
+    {
+        Name = "entity--delete",
+        Summary = "Deletes an entity with its later calls, and runs no code of its class.",
+        Level = Levels.DeletesAnyKey,
+        Parameters = [Key],
+        Fields = [new FieldDefinition("deleted", ValueType.Bool, "Whether there was an entity.")],
+    });
+
+    public static IEnumerable<OperationDefinition> All => [RunLaterCall, ListLaterCalls, Migrate, Import, Delete];
 
     public static OperationDefinition Named(OperationDefinition operation) =>
         operation with { Signature = NamedCalls.MakeSignature(operation, hasResult: true) };

@@ -45,6 +45,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         UpkeepRoutes.Map(upgrade, null!, null!);
         RowRoutes.Map(upgrade, null!);
         EraseRoute.Map(upgrade, null!);
+        DeleteKeyRoute.Map(upgrade, null!);
         MessageRoutes.Map(upgrade, host.Plan, null!);
         new WorkflowRoutes(null!).Map(upgrade);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);

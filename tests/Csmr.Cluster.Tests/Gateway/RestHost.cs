@@ -86,6 +86,7 @@ public sealed class RestHost : IAsyncLifetime
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterMessages>());
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterRows>());
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterErasure>());
+            builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IEntityDeletion>());
         }
 
         AddServices?.Invoke(builder.Services);

@@ -18,6 +18,8 @@ public sealed class EraseCommandTests
           {"backup": "whole", "dueAt": "2030-01-31T10:00:00Z"}]}
         """;
 
+    private static readonly (string, string) NoRemoved = (Ok, """{"removed": []}""");
+
     [Fact]
     public async Task Erase_NamesUnfinishedCopies_AndTheBackupsThatNeedAnOlderOne()
     {
@@ -27,6 +29,7 @@ public sealed class EraseCommandTests
             (Ok, """{"checkpoints": []}"""),
             (Ok, Backups),
             ("503 Service Unavailable", "{}"),
+            NoRemoved,
             ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
         ];
 
@@ -37,8 +40,43 @@ public sealed class EraseCommandTests
             """
             may still have the data:
               the backup that was begun at 2030-01-31T11:59:00Z
+              if work with the data still waited then, the checkpoint that was begun at 2030-01-31T12:01:00Z
               backups in /b: old, whole
               without them, these newer ones are useless: new
+              if work with the data still waited then, backups in /b: new
+            """,
+            output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Erase_NamesANewerCheckpointThatCanHaveWork_AndARemovedService()
+    {
+        const string Checkpoints = """
+            {"checkpoints": [
+              {"checkpoint": "stores", "createdAt": "2030-01-31T13:00:00Z", "groups": [{"group": "a", "machine": "kv"}]},
+              {"checkpoint": "jobs", "createdAt": "2030-01-31T13:00:00Z", "groups": [{"group": "a", "machine": "queue"}]},
+              {"checkpoint": "entities", "createdAt": "2030-01-31T13:00:00Z", "groups": [{"group": "a", "machine": "customer"}]}]}
+            """;
+        (string, string)[] answers =
+        [
+            (Ok, """{"jobs": []}"""),
+            (Ok, Checkpoints),
+            ("409 Conflict", "{}"),
+            (Ok, """{"services": []}"""),
+            (Ok, """{"removed": [{"service": "coupons", "servers": ["n1", "n2"]}]}"""),
+            ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
+        ];
+
+        var (code, output, error, _) = await GatewayDouble.RunAsync("", answers, "erase", "--deleted-at", "2030-01-31T12:00:00Z");
+
+        Assert.True(code == 0, error);
+        Assert.Contains(
+            """
+            may still have the data:
+              if work with the data still waited then, checkpoint jobs of 2030-01-31T13:00:00Z: csmr checkpoint delete jobs
+              if work with the data still waited then, checkpoint entities of 2030-01-31T13:00:00Z: csmr checkpoint delete entities
+              the removed service coupons on n1, n2: csmr drop-service coupons
             """,
             output,
             StringComparison.Ordinal);
@@ -63,6 +101,7 @@ public sealed class EraseCommandTests
             ("409 Conflict", "{}"),
             (Ok, """{"services": [{"name": "customers", "machine": "customer", "isEntity": true}]}"""),
             (Ok, """{"groups": [], "failed": []}"""),
+            NoRemoved,
             ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
             (Ok, $$"""{"projections": [{{projection}}]}"""),
         ];
@@ -86,6 +125,7 @@ public sealed class EraseCommandTests
             (status, "{}"),
             (status, "{}"),
             (Ok, """{"services": []}"""),
+            NoRemoved,
             ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
         ];
 

@@ -107,6 +107,10 @@ internal sealed partial class RestoreLoop(
                     var content = await source.OpenAsync(id, cancellationToken);
                     var targets = RestorePlan.Make(plan, content.Head, services: null);
                     await checkpoints.Restorer.RestoreFirstAsync(job, content, targets, ClusterIdentity.MakeNew());
+                    foreach (var service in targets.Skipped)
+                    {
+                        LogLeftOut(id, SkippedServices.Describe(service));
+                    }
                 });
                 LogRestored(id, source.Place);
                 return true;
@@ -158,6 +162,9 @@ internal sealed partial class RestoreLoop(
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Restored backup {Backup} from {Place}")]
     private partial void LogRestored(string backup, string place);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The restore of backup {Backup} has {Omission}")]
+    private partial void LogLeftOut(string backup, string omission);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{State}. This server takes calls")]
     private partial void LogOpen(string state);

@@ -38,6 +38,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
     private async Task RestoreAsync(Job job, CheckpointContent content, RestorePlan plan, SessionId? key, string? identity)
     {
+        job.NameSkipped(plan.Skipped);
         var restore = key ?? new GatewaySession().Id;
         var targets = plan.Targets.ToDictionary(
             static group => group.Id,

@@ -134,6 +134,9 @@ internal sealed class Job(TimeProvider clock, JobStatus begun)
     /// <summary>Names the checkpoint with the state before the restore; null if there is none.</summary>
     public void NameSaved(string? checkpoint) => _status = _status with { SavedAs = checkpoint };
 
+    /// <summary>Names the services that a restore leaves out.</summary>
+    public void NameSkipped(IReadOnlyList<string> services) => _status = _status with { Skipped = services.Count > 0 ? services : null };
+
     /// <summary>Names the checkpoint, if that was not known at the beginning.</summary>
     public void Name(string checkpoint) => _status = _status with { Checkpoint = checkpoint };
 

@@ -16,6 +16,9 @@ internal sealed class RestorePlan
     /// <summary>For each group of the checkpoint, the groups that get its state; none if it is not restored.</summary>
     public IReadOnlyList<GroupPlan[]> BySource { get; }
 
+    /// <summary>The services of the checkpoint that are left out, although the caller has asked for all.</summary>
+    public IReadOnlyList<string> Skipped { get; private init; } = [];
+
     /// <summary>Makes one.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="head">The checkpoint.</param>
@@ -24,7 +27,8 @@ internal sealed class RestorePlan
     /// <exception cref="JobRefusedException">The checkpoint does not fit.</exception>
     public static RestorePlan Make(Plan plan, CheckpointHead head, IReadOnlyDictionary<string, string>? services)
     {
-        services ??= head.Groups.Select(static group => group.Service).Distinct(StringComparer.Ordinal).ToDictionary(static service => service, StringComparer.Ordinal);
+        var skipped = services is null ? FindSkipped(plan, head) : [];
+        services ??= head.Groups.Select(static group => group.Service).Except(skipped).ToDictionary(static service => service);
         var bySource = new GroupPlan[head.Groups.Count][];
         Array.Fill(bySource, []);
         foreach (var (from, to) in services.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
@@ -45,7 +49,7 @@ internal sealed class RestorePlan
             JobRefusal.Conflict,
             $"{all.Length} groups are to be restored; at most {Replication.Multicast.MulticastCall.DestinationsMax} can be at one time");
         CheckpointService.RequireAlike(all);
-        return new RestorePlan(all, bySource);
+        return new RestorePlan(all, bySource) { Skipped = skipped };
     }
 
     /// <summary>Finds the group that gets an item.</summary>
@@ -68,6 +72,12 @@ internal sealed class RestorePlan
 
     /// <summary>Makes the text for <see cref="CheckpointGroup.Keys"/>.</summary>
     public static string DescribeKeys(GroupPlan group) => string.Join('\n', group.Keys);
+
+    private static IReadOnlyList<string> FindSkipped(Plan plan, CheckpointHead head)
+    {
+        var skipped = SkippedServices.Find(plan, [.. head.Groups.Select(static group => (group.Service, group.Machine))]);
+        return skipped.Refusal is { } refusal ? throw new JobRefusedException(JobRefusal.Invalid, refusal) : skipped.Names;
+    }
 
     private static void Spread(CheckpointHead head, string from, string to, int[] sources, GroupPlan[] targets, GroupPlan[][] bySource)
     {

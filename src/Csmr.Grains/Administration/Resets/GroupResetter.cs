@@ -32,12 +32,7 @@ internal sealed partial class GroupResetter(
         try
         {
             await TellNodesAsync(lost, (node, replica) => EmptyAsync(node, replica, reset.Number));
-            await AnswerAsync(reset, reset.Close());
-            RequireChoice(reset, keepsInDoubt);
-            ResetCall[] calls = [.. reset.Calls.Select(call => Describe(call, keepsInDoubt == true))];
-            Array.ForEach(calls, call => LogCall(call.RequestId, call.Operation, call.Kept ? "keeps" : "rolls back"));
-            await AnswerAsync(reset, reset.EndCalls(keepsInDoubt == true));
-            await Task.WhenAll(silos.Active.Keys.Select(silo => grains.GetUpkeep(silo).ForgetMovesAsync()));
+            var calls = await EndCallsAsync(reset, keepsInDoubt);
             await TellNodesAsync(lost, (_, replica) => replica.FormAnewAsync(reset.Number));
             await AnswerAsync(reset, reset.Begin());
             LogReset(string.Join(", ", lost));
@@ -47,6 +42,38 @@ internal sealed partial class GroupResetter(
         {
             throw new JobRefusedException(JobRefusal.Unclear, $"the reset is not finished: {cause.Message.TrimEnd('.')}. Run it again");
         }
+    }
+
+    /// <summary>Looks at the open calls with groups that are to be dropped. It changes nothing.</summary>
+    /// <param name="lastNumber">The largest number of a drop that any server knows.</param>
+    public async Task<GroupReset> PrepareDropAsync(IReadOnlyList<GroupId> gone, long lastNumber, bool? keepsInDoubt)
+    {
+        var answers = await AskNodesAsync();
+        ResetGuard.CheckCluster(answers, lost: []);
+        var reset = new GroupReset(gone, [.. answers.Select(static answer => answer.Group.Id)]) { IsFinal = true };
+        await AnswerAsync(reset, reset.Look(lastNumber, serving: []));
+        if (reset.FindMovedKeys() is { } moved)
+        {
+            throw new JobRefusedException(
+                JobRefusal.Conflict,
+                $"keys of group '{moved}' were moved between this service and another one. Put the service back into the manifest, "
+                + $"and bring them home: csmr move-keys {moved} --into {moved}");
+        }
+
+        RequireChoice(reset, keepsInDoubt);
+        return reset;
+    }
+
+    /// <summary>Has the other groups end their calls with the lost or dropped ones, and lists these calls.</summary>
+    public async Task<ResetCall[]> EndCallsAsync(GroupReset reset, bool? keepsInDoubt)
+    {
+        await AnswerAsync(reset, reset.Close());
+        RequireChoice(reset, keepsInDoubt);
+        ResetCall[] calls = [.. reset.Calls.Select(call => Describe(call, keepsInDoubt == true))];
+        Array.ForEach(calls, call => LogCall(call.RequestId, call.Operation, call.Kept ? "keeps" : "rolls back"));
+        await AnswerAsync(reset, reset.EndCalls(keepsInDoubt == true));
+        await Task.WhenAll(silos.Active.Keys.Select(silo => grains.GetUpkeep(silo).ForgetMovesAsync()));
+        return calls;
     }
 
     private static ResetCall Describe(ResetDecision call, bool keepsInDoubt) => new(
@@ -88,7 +115,7 @@ internal sealed partial class GroupResetter(
     private async Task<GroupReset> PrepareAsync(IReadOnlyList<GroupId> lost)
     {
         ResetGuard.CheckNames(plan, lost);
-        var answers = await Task.WhenAll(plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(AskNodesAsync));
+        var answers = await AskNodesAsync();
         var serving = ResetGuard.CheckCluster(answers, lost);
         if (await upgrade.AgreeToFloorAsync(await upgrade.AskAsync()) is [var obstacle, ..])
         {
@@ -119,6 +146,9 @@ internal sealed partial class GroupResetter(
             }
         }
     }
+
+    private Task<(GroupPlan Group, (string Node, ReplicaStatus? Status)[] Asked)[]> AskNodesAsync() =>
+        Task.WhenAll(plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(AskNodesAsync));
 
     private async Task<(GroupPlan Group, (string Node, ReplicaStatus? Status)[] Asked)> AskNodesAsync(GroupPlan group) =>
         (group, await Task.WhenAll(plan.Nodes.Select(async node =>

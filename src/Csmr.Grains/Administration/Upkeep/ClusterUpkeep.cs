@@ -2,6 +2,7 @@ using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Administration.Removing;
 using Csmr.Grains.Administration.Resets;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
@@ -13,7 +14,7 @@ namespace Csmr.Grains.Administration.Upkeep;
 
 /// <summary>See <see cref="IClusterUpkeep"/>.</summary>
 internal sealed class ClusterUpkeep(
-    Plan plan, Verifier verifier, GroupResetter resetter, IClusterView view, SiloMap silos, IGrainFactory grains)
+    Plan plan, Verifier verifier, GroupResetter resetter, RemovedServices removed, IClusterView view, SiloMap silos, IGrainFactory grains)
     : IClusterUpkeep
 {
     public Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs) => OverruleAsync(group, right: null, repairs);
@@ -23,6 +24,10 @@ internal sealed class ClusterUpkeep(
 
     public Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) =>
         resetter.ResetAsync([.. lost.Distinct()], keepsInDoubt);
+
+    public Task<RemovedServicesAnswer> ListRemovedAsync() => removed.ListAsync();
+
+    public Task<ResetAnswer> DropAsync(string name, bool? keepsInDoubt) => removed.DropAsync(name, keepsInDoubt);
 
     public async Task<BalanceAnswer> GetBalanceAsync()
     {

@@ -104,6 +104,9 @@ public sealed record JobStatus
     /// <summary>The checkpoint in which a restore saves the present state first; null for none.</summary>
     public string? SavedAs { get; init; }
 
+    /// <summary>The services that a restore leaves out, because the manifest does not have them; null for none.</summary>
+    public IReadOnlyList<string>? Skipped { get; init; }
+
     /// <summary>The keys that it moves, and their new group; null for none.</summary>
     public string? Keys { get; init; }
 

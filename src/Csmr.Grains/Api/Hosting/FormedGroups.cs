@@ -14,6 +14,24 @@ public sealed class FormedGroups(IReadOnlyDictionary<string, long> stored, Actio
     private readonly ConcurrentDictionary<string, long> _elsewhere = new(StringComparer.Ordinal);
     private volatile IReadOnlyDictionary<string, long> _resets = stored;
 
+    /// <summary>The names of the groups.</summary>
+    public IEnumerable<string> Names => _resets.Keys;
+
+    /// <summary>Forgets a dropped group, so that the next one of its name begins empty.</summary>
+    /// <exception cref="IOException">That could not be stored.</exception>
+    public void Remove(GroupId group)
+    {
+        lock (_lock)
+        {
+            var next = _resets.ToDictionary(StringComparer.Ordinal);
+            if (next.Remove(group.Name))
+            {
+                save(next);
+                _resets = next;
+            }
+        }
+    }
+
     internal bool Contains(GroupId group) => _resets.ContainsKey(group.Name);
 
     internal long GetLastReset(GroupId group) => _resets.GetValueOrDefault(group.Name);
@@ -24,7 +42,7 @@ public sealed class FormedGroups(IReadOnlyDictionary<string, long> stored, Actio
     internal Dictionary<string, long> ListResets() => _resets.Where(static group => group.Value > 0).ToDictionary(StringComparer.Ordinal);
 
     /// <summary>Notes the resets that another server lists.</summary>
-    internal void NoteResets(Dictionary<string, long> resets)
+    internal void NoteResets(IEnumerable<KeyValuePair<string, long>> resets)
     {
         foreach (var (group, reset) in resets)
         {

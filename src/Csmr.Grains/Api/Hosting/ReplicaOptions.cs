@@ -31,6 +31,9 @@ public sealed record ReplicaPorts(Plan Plan, Func<GroupPlan, IJournal> JournalOf
     /// <summary>The groups that the silo remembers, after the journals are open; null if it remembers them only in memory.</summary>
     public Func<FormedGroups?>? Formed { get; init; }
 
+    /// <summary>The groups that have left the manifest, after the journals are open; null if the host keeps none.</summary>
+    public Func<IRemovedGroups?>? Removed { get; init; }
+
     /// <summary>Whether this process runs all nodes. A node that does not answer is starting then, and has this build.</summary>
     public bool HasAllNodes { get; init; }
 

@@ -85,7 +85,7 @@ internal sealed partial class Handshake(
             try
             {
                 var hello = await silo.HelloAsync();
-                local?.Formed.NoteResets(hello.Resets ?? []);
+                local?.NoteResetsAndDrops(hello);
                 var reason = SiloHello.Create(plan, version, level).FindConflict(hello, name);
                 if (reason is null)
                 {

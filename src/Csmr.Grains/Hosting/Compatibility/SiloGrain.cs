@@ -37,6 +37,7 @@ internal sealed partial class SiloGrain(
             FinishesInSeconds = services.GetService<UpgradeCountdown>()?.SecondsLeft,
             HasNoData = services.GetService<IOptions<NameCheckOptions>>()?.Value.HasEmptyDisk == true && services.GetService<LocalReplicas>() is { HasJoinedGroup: false },
             Resets = services.GetService<LocalReplicas>()?.Formed.ListResets(),
+            Drops = services.GetService<LocalReplicas>()?.Removed?.Drops.ToDictionary(StringComparer.Ordinal),
             Disk = disk?.Disk,
             Marks = disk?.Past.TakeLast(MarksMax).Select(static mark => mark.ToString()).ToArray(),
             Disks = disk?.Others.ToDictionary(StringComparer.Ordinal),

@@ -6,6 +6,6 @@ namespace Csmr.Grains.Replicas.Builds;
 /// <summary>G14: leads all items of a group through the gate of a build, while the group goes on.</summary>
 internal interface IStateScan
 {
-    /// <returns>The gate's first refusal, or why the group cannot be read now. Both are null if all items fit.</returns>
+    /// <summary>Returns the gate's first refusal, or why the group cannot be read now. Both are null if all items fit.</summary>
     Task<(string? Refusal, string? Obstacle)> PassAsync(GroupPlan group, IDataGate gate);
 }

@@ -48,6 +48,8 @@ internal sealed class DroppedCalls(OpenRequests requests)
 
     public IEnumerable<DroppedCall> List(GroupId group) => _byGroup.GetValueOrDefault(group.Name) ?? [];
 
+    public void Forget(GroupId group) => _byGroup.Remove(group.Name);
+
     public void Snapshot(WireWriter writer) => writer.List(_byGroup, group =>
     {
         writer.String(group.Key);

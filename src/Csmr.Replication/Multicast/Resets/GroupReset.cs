@@ -22,6 +22,9 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
     /// <summary>The open calls with the lost groups.</summary>
     public IReadOnlyList<ResetDecision> Calls { get; private set; } = [];
 
+    /// <summary>Whether no groups take the place of the lost ones. Then <see cref="EndCalls"/> is the last step.</summary>
+    public bool IsFinal { get; init; }
+
     public void Take(GroupId group, byte[] reply) => (lost.Contains(group) ? _ofLost : _reports)[group] = ResetReport.Read(reply);
 
     /// <summary>Finds the open calls and the number of this reset. It changes nothing.</summary>
@@ -42,6 +45,25 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
         var own = _ofLost[group].FindChannel(survivor.Key);
         return before.Acknowledged > own.Received || before.Received > own.Sent;
     });
+
+    /// <summary>Finds a group whose moved keys tie a survivor to a lost group; null if there is none.</summary>
+    public GroupId? FindMovedKeys()
+    {
+        var told = _reports.SelectMany(static report => report.Value.Moved.Select(keys => (By: report.Key, Keys: keys))).ToArray();
+        foreach (var (by, (original, range)) in told)
+        {
+            var isHeld = lost.Contains(original) && range.Group == by;
+
+            // Keys may have been passed on, so their way may lead over a lost group although it does not end there.
+            var isAway = original == by && range.Group != by;
+            if (isHeld || (isAway && Array.Exists(told, one => one.Keys.OriginalGroup == original && lost.Contains(one.Keys.Range.Group))))
+            {
+                return original;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Freezes the open calls. Afterwards <see cref="Calls"/> does not change any more.</summary>
     public IEnumerable<ResetQuestion> Close()
@@ -64,7 +86,7 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
             yield return AskAgain();
         }
 
-        foreach (var question in AwaitMessages().Append(Ask(ResetStep.Open)))
+        foreach (var question in AwaitMessages().Append(Ask(IsFinal ? ResetStep.Forget : ResetStep.Open)))
         {
             yield return question;
         }

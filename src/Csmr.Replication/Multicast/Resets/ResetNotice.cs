@@ -20,6 +20,12 @@ internal enum ResetStep : byte
 
     /// <summary>A new, empty group begins its channels to all others, and learns where moved keys are.</summary>
     Begin = 4,
+
+    /// <summary>
+    /// M16: instead of <see cref="Open"/>, a survivor forgets its channels to dropped groups, and where their keys were. A later group
+    /// of such a name is new to it. Nobody sends this below <see cref="Levels.DropsServices"/>.
+    /// </summary>
+    Forget = 5,
 }
 
 /// <summary>One step of a <see cref="GroupReset"/> for one group. A late copy of it changes nothing.</summary>

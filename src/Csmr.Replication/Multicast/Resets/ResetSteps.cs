@@ -30,6 +30,9 @@ internal sealed class ResetSteps(
             case ResetStep.Open when isUnderWay && ListCalls(notice).Length == 0:
                 channels.Open(notice.Groups, Number << MessageNumberBits, isSilent: true);
                 break;
+            case ResetStep.Forget when isUnderWay && ListCalls(notice).Length == 0:
+                Forget(notice);
+                break;
             case ResetStep.Begin when Number == 0:
                 Number = notice.Number;
                 channels.Open(notice.Groups, Number << MessageNumberBits, isSilent: false);
@@ -65,6 +68,16 @@ internal sealed class ResetSteps(
         Number = notice.Number;
         channels.Close(notice.Groups);
         Array.ForEach(ListCalls(notice), static composite => composite.IsFrozen = true);
+    }
+
+    private void Forget(ResetNotice notice)
+    {
+        foreach (var group in notice.Groups)
+        {
+            channels.Forget(group);
+            dropped.Forget(group);
+            locations.Forget(group);
+        }
     }
 
     private void End(ResetNotice notice)

@@ -3,6 +3,7 @@ using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Changes;
+using Csmr.UserCode.Entities;
 using static Csmr.Unit.Tests.Entities.Migrations.WalletBuilds;
 
 namespace Csmr.Unit.Tests.Entities.Migrations;
@@ -53,6 +54,25 @@ public sealed class MigrationTests
         _builds.Migrate();
 
         Assert.Equal(2, Store.Execute("count-wallet-by-money", new { }).Fields[0].AsLong());
+    }
+
+    [Fact]
+    public void Entity_WhoseMigrationThrows_CanBeDeletedByAnOperator_AndTheMigrationEnds()
+    {
+        Store.Execute("add", new { key = "good", amount = 1 });
+        Store.Execute("add", new { key = "bad", amount = 2 });
+        _builds.SwitchAll(nameof(Broken));
+        _builds.Migrate();
+        var group = Store.Groups.Single(static one => one.Leader.MeasureMigration() is not null);
+        var delete = new WireWriter();
+        new Invocation(StateOperations.Delete, [Value.Of("bad")]).Write(delete);
+
+        Assert.True(_builds.Send(group, delete.ToArray())!.Fields[0].AsBool());
+
+        Assert.False(_builds.Send(group, delete.ToArray())!.Fields[0].AsBool());
+        Assert.Null(group.Leader.MeasureMigration());
+        Assert.Equal(1, Store.Execute("count-wallet-by-money", new { }).Fields[0].AsLong());
+        Assert.Equal(1, Store.Execute("count-wallet-by-owner", new { }).Fields[0].AsLong());
     }
 
     [Fact]
