@@ -5,8 +5,9 @@ namespace Csmr.Architecture.Tests;
 /// <summary><c>.ci/run</c> in a repository of its own, whose <c>scripts/test</c> only prints its arguments.</summary>
 public sealed class CiRunTests
 {
-    private const string First = "lint chaos clients console defects memory seeds system upgrade";
-    private const string Second = "lint packages pods seeds silos site surroundings system";
+    private const string First = "lint chaos console defects seeds system upgrade";
+    private const string Second = "lint packages seeds silos site surroundings system";
+    private const string Third = "lint clients memory pods seeds system";
     private const string All = "lint chaos clients console defects memory packages pods seeds silos site surroundings system upgrade";
 
     private const string Script = """
@@ -23,9 +24,10 @@ public sealed class CiRunTests
         """;
 
     [Theory]
-    [InlineData("2030-01-01", "", "", Second)]
-    [InlineData("2030-01-02", "", "", First)]
-    [InlineData("2030-01-01", "CI-Jobs: chaos, upgrade", "", "lint chaos packages pods seeds silos site surroundings system upgrade")]
+    [InlineData("2030-01-01", "", "", First)]
+    [InlineData("2030-01-02", "", "", Second)]
+    [InlineData("2030-01-03", "", "", Third)]
+    [InlineData("2030-01-02", "CI-Jobs: chaos, upgrade", "", "lint chaos packages seeds silos site surroundings system upgrade")]
     [InlineData("2030-01-01", "CI-Jobs: all", "", All)]
     [InlineData("2030-01-02", "", "--all", All)]
     public async Task Run_ChoosesJobsAndSeedsByTheCommit(string day, string trailer, string flag, string jobs)
