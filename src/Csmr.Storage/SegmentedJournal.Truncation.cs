@@ -52,6 +52,14 @@ public sealed partial class SegmentedJournal
         }
     }
 
+    /// <summary>Appends the record by which a group leaves. If it is the last group, no older segment stays.</summary>
+    internal void AppendLast(GroupId group, JournalRecord record, Action<Task> wait)
+    {
+        _retirement.RetireIfLast(group);
+        wait(AppendAsync(group, [record]));
+        ReleaseKept();
+    }
+
     // No base may come for a long time, and the disk or an erasure may need the kept segments now.
     private void ReleaseKept()
     {

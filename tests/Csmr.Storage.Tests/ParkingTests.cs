@@ -40,6 +40,24 @@ public sealed class ParkingTests
     }
 
     [Fact]
+    public void LastGroup_ThatLeaves_TakesAllOldSegmentsWithIt()
+    {
+        var disk = Prepare(seed: 0);
+        var (journal, parked) = Open(disk);
+        Assert.Contains(ListHolders(), static name => name.EndsWith(".segment", StringComparison.Ordinal));
+
+        parked.Park(Gone);
+        Finish(journal, Task.CompletedTask);
+
+        Assert.EndsWith(".parked", Assert.Single(ListHolders()), StringComparison.Ordinal);
+        disk.LosePower();
+        RequireAllBack(disk, "after a restart");
+
+        IEnumerable<string> ListHolders() =>
+            disk.ReadAll().Where(static file => file.Value.AsSpan().IndexOf(Kept[^1].Payload.Span) >= 0).Select(static file => file.Key);
+    }
+
+    [Fact]
     public void GroupThatIsBack_HoldsItsSegmentsAgain()
     {
         var disk = Prepare(seed: 0);

@@ -37,22 +37,22 @@ internal static class ResetCommand
 
     public static Command Drop(Screen screen)
     {
-        var name = new Argument<string>("SERVICE") { Description = "A service that no server's manifest has, or a removed group." };
-        var choice = MakeChoice("this service");
+        var name = new Argument<string[]>("SERVICE") { Description = "All removed services or groups.", Arity = ArgumentArity.OneOrMore };
+        var choice = MakeChoice("a dropped service");
         var confirmation = new Confirmation(screen);
         var url = GatewayAddress.Option();
-        var command = new Command("drop-service", "Deletes the data of a removed service at all servers, and frees its name.")
+        var command = new Command("drop-service", "Deletes the data of removed services at all servers, and frees their names.")
         {
             name, choice, confirmation.Yes, url,
         };
         command.SetAction((result, cancellation) =>
         {
             var gateway = result.GetRequiredValue(url);
-            var service = TypedArguments.NormaliseName(result.GetRequiredValue(name));
-            var request = GatewayRequest.Post("/v1/cluster/drop-service", new { service, inDoubt = result.GetValue(choice) });
+            var services = Array.ConvertAll(result.GetRequiredValue(name), TypedArguments.NormaliseName);
+            var request = GatewayRequest.Post("/v1/cluster/drop-service", new { services, inDoubt = result.GetValue(choice) });
             return confirmation.RunAsync(
                 result,
-                $"This deletes all data of the removed service {service} at {gateway}.",
+                $"This deletes all data of {string.Join(", ", services)} at {gateway}.",
                 () => SendAsync(screen, gateway, request, PrintDrop, cancellation),
                 cancellation);
         });

@@ -19,7 +19,7 @@ public sealed record SkippedServices(IReadOnlyList<string> Names, string? Refusa
         var renames =
             from former in gone
             from later in added
-            where later.Definition.Name == former.Machine || MayBeRenamedClass(plan, former.Machine, later)
+            where later.Definition.Name == former.Machine || MayBeRenamedClass(former.Machine, later)
             select $"the checkpoint has the service '{former.Service}', which the manifest lacks, and '{later.Service}' would get no data. "
                 + Cure;
         string[] names = [.. gone.Select(static one => one.Service)];
@@ -36,7 +36,7 @@ public sealed record SkippedServices(IReadOnlyList<string> Names, string? Refusa
     public static string Describe(string service) =>
         $"skipped '{service}', because the manifest has no such service. The checkpoint keeps its data";
 
-    // Without a manifest, a class gives its name to both its service and its machine.
-    private static bool MayBeRenamedClass(Plan plan, string machine, GroupPlan later) =>
-        plan.IsOfClasses && later.Definition.IsEntity && machine is not ("queue" or "workflow");
+    // A class gives its name to its machine, and often to its service too.
+    private static bool MayBeRenamedClass(string machine, GroupPlan later) =>
+        later.Definition.IsEntity && machine is not ("queue" or "workflow");
 }

@@ -24,12 +24,12 @@ internal static class ResetRoute
 
     public static async Task DropAsync(HttpContext context, IClusterUpkeep upkeep)
     {
-        var body = await JsonBody.ReadAsync(context, [("service", JsonValueKind.String), InDoubt], Read);
+        var body = await JsonBody.ReadAsync(context, [("services", JsonValueKind.Array), InDoubt], Read);
         await (body switch
         {
             null => Task.CompletedTask,
-            { Service: "" } => JsonBody.WriteInvalidAsync(context, "'service' is missing: give the name of the removed service"),
-            _ => AnswerAsync(context, body, keeps => upkeep.DropAsync(body.Service, keeps)),
+            { Services: [] } => JsonBody.WriteInvalidAsync(context, "'services' is missing or empty: list the removed services"),
+            _ => AnswerAsync(context, body, keeps => upkeep.DropAsync(body.Services, keeps)),
         });
     }
 
@@ -46,8 +46,8 @@ internal static class ResetRoute
 
     private static Body Read(JsonElement json) => new(
         [.. json.Member("groups")?.EnumerateArray().Select(static name => new GroupId(RequestedNames.Of(name.GetString()!))) ?? []],
-        RequestedNames.Of(json.Member("service")?.GetString() ?? ""),
+        [.. json.Member("services")?.EnumerateArray().Select(static name => RequestedNames.Of(name.GetString()!)) ?? []],
         json.Member("inDoubt")?.GetString());
 
-    private sealed record Body(GroupId[] Groups, string Service, string? InDoubt);
+    private sealed record Body(GroupId[] Groups, string[] Services, string? InDoubt);
 }

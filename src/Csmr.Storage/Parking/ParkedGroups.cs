@@ -134,11 +134,16 @@ public sealed class ParkedGroups
     private void ReplaceInJournal(GroupId group, List<JournalRecord> records)
     {
         _journal.Recover(group);
-        _wait(_journal.AppendAsync(group, [Parked, .. records]));
-        _journal.UndoRecovery(group);
-        if (records.Count > 0)
+        if (records.Count == 0)
         {
+            _journal.AppendLast(group, Parked, _wait);
+        }
+        else
+        {
+            _wait(_journal.AppendAsync(group, [Parked, .. records]));
             _journal.Unrecovered[group] = records;
         }
+
+        _journal.UndoRecovery(group);
     }
 }

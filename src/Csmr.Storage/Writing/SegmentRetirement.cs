@@ -33,7 +33,16 @@ internal sealed class SegmentRetirement(JournalRetention retention, SegmentRemov
         return Raise(Current + 1);
     }
 
-    // A journal that no replica has used has nothing to delete, and nobody would write its next segment.
+    /// <summary>Before the last group leaves: its last record begins a new segment, because nobody would write one later.</summary>
+    public void RetireIfLast(GroupId group)
+    {
+        if (retention.ListHolders(long.MaxValue) is [var only] && only == group)
+        {
+            Raise(Current + 1);
+        }
+    }
+
+    // A journal without a group has nothing to delete, and nobody would write its next segment.
     public IReadOnlyList<string>? FindHolders(long below) => Raise(below) <= remover.GoneBelow || retention.IsEmpty
         ? null
         : Array.ConvertAll(retention.ListHolders(below), static group => group.Name);

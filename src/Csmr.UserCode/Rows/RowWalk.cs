@@ -25,9 +25,21 @@ namespace Csmr.UserCode.Rows;
 /// one. That finds the value for the message. It also tells whether a converter wants <c>4711</c> as a text, which no cell of CSV shows.
 /// </para>
 /// </summary>
-internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row, bool probes, Utf8JsonWriter json)
+internal sealed class RowWalk(EntityType type, RowShapes shapes, Row row, bool probes, Utf8JsonWriter json)
 {
     private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+#pragma warning disable SYSLIB1045, MA0110 // Planted defects compile this project without source generators.
+    // The serializer would read "8" as eight days, and "5:30" as hours and minutes.
+    private static readonly Regex FullSpan = new(
+        @"^-?([0-9]+\.)?([01]?[0-9]|2[0-3]):[0-9]{1,2}:[0-9]{1,2}(\.[0-9]+)?$", RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(1));
+
+    // 3.0 for an integer, or a number in quotes. The text "1.250" is not clear.
+    private static readonly Regex ClearNumber = new(
+        """^((?<number>-?[0-9]+)\.0+|"(?<number>-?(0|[1-9][0-9]{0,19})(\.([0-9]{1,2}|[0-9]{4,}))?)")$""",
+        RegexOptions.ExplicitCapture,
+        TimeSpan.FromSeconds(1));
+#pragma warning restore SYSLIB1045, MA0110
 
     private bool IsExported => row.Migration is not null;
 
@@ -50,17 +62,6 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row
         };
     }
 
-    // The serializer would read "8" as eight days, and "5:30" as hours and minutes.
-    [GeneratedRegex(@"^-?([0-9]+\.)?([01]?[0-9]|2[0-3]):[0-9]{1,2}:[0-9]{1,2}(\.[0-9]+)?$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FullSpan();
-
-    // 3.0 for an integer, or a number in quotes. The text "1.250" is not clear.
-    [GeneratedRegex(
-        """^((?<number>-?[0-9]+)\.0+|"(?<number>-?(0|[1-9][0-9]{0,19})(\.([0-9]{1,2}|[0-9]{4,}))?)")$""",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ClearNumber();
-
     private static Flaw Misfit(JsonElement value, string wanted) => new("", $"is {RowNames.Shorten(value.GetRawText())}. {wanted}");
 
     private static string DescribeForm(Type plain) => Type.GetTypeCode(plain) switch
@@ -79,7 +80,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row
     {
         JsonValueKind.Number when plain == typeof(float) => !value.TryGetSingle(out var single) || !float.IsFinite(single),
         JsonValueKind.Number when plain == typeof(double) => !value.TryGetDouble(out var wide) || !double.IsFinite(wide),
-        JsonValueKind.String when plain == typeof(TimeSpan) => !FullSpan().IsMatch(value.GetString()!),
+        JsonValueKind.String when plain == typeof(TimeSpan) => !FullSpan.IsMatch(value.GetString()!),
         _ => false,
     };
 
@@ -140,7 +141,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row
             return Copy(value);
         }
 
-        if (ClearNumber().Match(text) is not { Success: true } match || !shapes.CanRead(place, match.Groups["number"].Value))
+        if (ClearNumber.Match(text) is not { Success: true } match || !shapes.CanRead(place, match.Groups["number"].Value))
         {
             return Misfit(value, DescribeForm(DeclaredTypes.Plain(place.Declared)));
         }
@@ -255,7 +256,7 @@ internal sealed partial class RowWalk(EntityType type, RowShapes shapes, Row row
             return new Flaw("", $"has a wrong key. {DescribeNames(declared)}");
         }
 
-        if ((declared == typeof(TimeSpan) && !FullSpan().IsMatch(key)) || (probes && !CanRead()))
+        if ((declared == typeof(TimeSpan) && !FullSpan.IsMatch(key)) || (probes && !CanRead()))
         {
             return new Flaw("", $"has a wrong key. {DescribeForm(TypedIds.FindField(declared)?.FieldType ?? declared)}");
         }

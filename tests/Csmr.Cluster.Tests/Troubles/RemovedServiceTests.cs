@@ -33,13 +33,13 @@ public sealed class RemovedServiceTests
         Assert.Equal("cache on n2 n3", $"{removed.Service} on {string.Join(' ', removed.Servers)}");
         Assert.Contains("did you mean 'cache'", await RefuseAsync(cluster, "cach"), StringComparison.Ordinal);
         Assert.Contains(open.RequestId!, await RefuseAsync(cluster, "cache"), StringComparison.Ordinal);
-        var dropped = await upkeep.DropAsync("cache", keepsInDoubt: true);
+        var dropped = await upkeep.DropAsync(["cache"], keepsInDoubt: true);
 
         Assert.Equal(["cache", "cache.spare0"], dropped.Groups);
         Assert.Equal(open.RequestId, Assert.Single(dropped.Calls, static call => call.InDoubt).RequestId);
         Assert.Equal("1", await cluster.DoAsync("get", new { key = "a" }));
         Assert.Empty((await upkeep.ListRemovedAsync()).Removed);
-        Assert.Empty((await upkeep.DropAsync("cache", keepsInDoubt: null)).Calls);
+        Assert.Empty((await upkeep.DropAsync(["cache"], keepsInDoubt: null)).Calls);
         var restored = await cluster.EndAsync(cluster.Get<ICheckpoints>().Restore(checkpoint.Checkpoint!, null, null));
         Assert.Equal((null, "cache"), (restored.Error, Assert.Single(restored.Skipped!)));
 
@@ -93,11 +93,26 @@ public sealed class RemovedServiceTests
         await RestartAsync(cluster, withSpare);
         await cluster.MoveAsync("m", TroubledShop.Cache);
         await RestartAsync(cluster, withoutSpare);
-        await cluster.Get<IClusterUpkeep>().DropAsync("cache.spare0", keepsInDoubt: null);
+        await cluster.Get<IClusterUpkeep>().DropAsync(["cache.spare0"], keepsInDoubt: null);
 
         await RestartAsync(cluster, withSpare);
         await cluster.MoveAsync("m", TroubledShop.Spare);
         Assert.Equal("1", await cluster.DoAsync("get", new { key = "z" }));
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Services_ThatAreRemovedTogether_AreDroppedOnlyTogether()
+    {
+        var whole = Make("orders: {machine: kv}, one: {machine: kv}, two: {machine: kv}", "orders, one, two");
+        await using var cluster = await SiloCluster.StartForFailoverAsync(whole);
+        await cluster.DoAsync("two.put", new { key = "a", value = 1 });
+        await RestartAsync(cluster, WithoutCache);
+
+        Assert.Contains("may have calls or keys with it: two.", await RefuseAsync(cluster, "one"), StringComparison.Ordinal);
+        var dropped = await cluster.Get<IClusterUpkeep>().DropAsync(["one", "two"], keepsInDoubt: null);
+
+        Assert.Equal(["one", "two"], dropped.Groups);
     }
 
     [Fact]
@@ -111,7 +126,7 @@ public sealed class RemovedServiceTests
         var formed = cluster.ServicesOf("n1").GetRequiredService<Grains.Replicas.LocalReplicas>().Formed;
         await Until.TrueAsync(() => formed.Contains(TroubledShop.Cache), "n1 has seen the group");
         await RestartAsync(cluster, Make(Services, "orders"));
-        await cluster.Get<IClusterUpkeep>().DropAsync("cache", keepsInDoubt: null);
+        await cluster.Get<IClusterUpkeep>().DropAsync(["cache"], keepsInDoubt: null);
 
         await RestartAsync(cluster, whole, isReady: false);
         await Until.TrueAsync(() => cluster.NodeOf("n4").StoppedGroups.Contains(TroubledShop.Cache), "the old replica has stopped");
@@ -179,7 +194,7 @@ public sealed class RemovedServiceTests
         await Record.ExceptionAsync(() => cluster.Get<IClusterUpkeep>().ResetAsync([TroubledShop.Cache], keepsInDoubt: null)) is null;
 
     private static async Task<string> RefuseAsync(SiloCluster cluster, string name) =>
-        (await Assert.ThrowsAsync<JobRefusedException>(() => cluster.Get<IClusterUpkeep>().DropAsync(name, keepsInDoubt: null))).Message;
+        (await Assert.ThrowsAsync<JobRefusedException>(() => cluster.Get<IClusterUpkeep>().DropAsync([name], null))).Message;
 
     private static async Task RequireBadRequestsFailAsync(SiloCluster cluster)
     {
@@ -187,8 +202,8 @@ public sealed class RemovedServiceTests
         (string Path, string Body)[] requests =
         [
             ("drop-service", ""),
-            ("drop-service", """{"service": 1}"""),
-            ("drop-service", """{"service": "kv", "inDoubt": "yes"}"""),
+            ("drop-service", """{"services": [1]}"""),
+            ("drop-service", """{"services": ["kv"], "inDoubt": "yes"}"""),
             ("services/events/delete-key", """{"key": "a"}"""),
             ("services/kv/delete-key", """{"key": "a"}"""),
         ];

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Csmr.Client;
 using Csmr.Harness;
 using Csmr.TestKit;
@@ -116,6 +117,7 @@ public sealed class RemovalTests
         Assert.Equal("1", (await CallAsync(cluster, "count-coupon-by-text", new { })).Result.GetRawText());
         await cluster.CsmrAsync("erase", "--grace-seconds", "0");
         Assert.Empty(FindFiles(cluster, OfCoupon));
+        await DeleteTwiceAsync(cluster);
         await cluster.KillAndStartAsync("n1", "n2", "n3");
         Assert.Equal("null", await ReadAsync(cluster, "bad2"));
         await cluster.CsmrAsync("verify");
@@ -133,6 +135,21 @@ public sealed class RemovalTests
     {
         await File.WriteAllTextAsync(cluster.Servers.ManifestFile, $"{manifest}\nassemblies: [Entities.dll]\n", Cancellation);
         await cluster.KillAndStartAsync(servers);
+    }
+
+    // The retry of a deletion leaves a new entity alone.
+    private static async Task DeleteTwiceAsync(DataCluster cluster)
+    {
+        using var http = new HttpClient { BaseAddress = cluster.Servers["gw1"].Url };
+        http.DefaultRequestHeaders.Add("Idempotency-Key", "once");
+        foreach (var text in (string[])["first", "second"])
+        {
+            await CallAsync(cluster, "issue", new { key = "again", text });
+            using var answer = await http.PostAsJsonAsync("/v1/cluster/services/coupons/delete-key", new { key = "again" });
+            answer.EnsureSuccessStatusCode();
+        }
+
+        Assert.Contains("second", await ReadAsync(cluster, "again"), StringComparison.Ordinal);
     }
 
     private static async Task RequireRefusalAsync(DataCluster cluster, string reason, params string[] arguments)

@@ -29,14 +29,12 @@ public sealed class SkippedServiceTests
     public void Restore_ThatWouldMissData_IsRefused(string services, string reason) =>
         Assert.Contains(reason, SkippedServices.Find(Compile(services), Saved).Refusal, StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void NewClass_BesideAMissingOne_IsARename_WithoutAManifest(bool isOfClasses)
+    [Fact]
+    public void NewClass_BesideAMissingOne_IsARename()
     {
-        var plan = Compile("store: {machine: kv}, purse: {machine: purse}") with { IsOfClasses = isOfClasses };
+        var plan = Compile("store: {machine: kv}, purse: {machine: purse}");
 
-        Assert.Equal(isOfClasses, SkippedServices.Find(plan, [("store", "kv"), ("wallet", "wallet")]).Refusal is not null);
+        Assert.NotNull(SkippedServices.Find(plan, [("store", "kv"), ("wallet", "wallet")]).Refusal);
     }
 
     private static Plan Compile(string services)

@@ -13,7 +13,7 @@ internal sealed class EntityDeletion(CheckpointService checkpoints, CallRunner c
 {
     private const string Name = "$delete-key";
 
-    public async Task<InvocationReply> DeleteAsync(string service, string key, InvocationRequest request)
+    public async Task<InvocationReply> DeleteAsync(string service, string key, InvocationRequest request, string? caller)
     {
         var groups = checkpoints.FindGroups([service]);
         if (groups[0].Machine is not IEntityStoreType { Delete: var delete })
@@ -30,6 +30,6 @@ internal sealed class EntityDeletion(CheckpointService checkpoints, CallRunner c
 
         var group = groups[groups[0].Function?.FindPartition(key) ?? 0];
         var call = MessagePlans.Single(group.Id, delete, Value.Of(key)) with { Name = Name, Service = Name };
-        return await calls.InvokeAsync(call, request, caller: null);
+        return await calls.InvokeAsync(call, request, caller);
     }
 }

@@ -30,10 +30,11 @@ internal sealed partial class RemovedServices(Plan plan, ClusterSilos silos, Gro
     }
 
     /// <inheritdoc cref="Csmr.Grains.Upkeep.IClusterUpkeep.DropAsync"/>
-    public async Task<ResetAnswer> DropAsync(string name, bool? keepsInDoubt)
+    public async Task<ResetAnswer> DropAsync(IReadOnlyList<string> names, bool? keepsInDoubt)
     {
         var (answers, silent) = await AskAsync();
-        var groups = FindGroups(name, answers, silent);
+        string[] groups = [.. names.SelectMany(name => FindGroups(name, answers, silent)).Distinct()];
+        RequireNoOther(groups, answers);
         var lastDrop = answers.Max(static one => one.Answer.LastDrop);
         var reset = await resetter.PrepareDropAsync([.. groups.Select(static group => new GroupId(group))], lastDrop, keepsInDoubt);
         try
@@ -51,6 +52,18 @@ internal sealed partial class RemovedServices(Plan plan, ClusterSilos silos, Gro
     }
 
     private static string GetService(string group) => group.Split('.')[0];
+
+    // M16: a removed group cannot forget the dropped ones, and cannot say whether they have keys of its own.
+    private static void RequireNoOther(string[] groups, SiloAnswer<ServerGroups>[] answers)
+    {
+        if (answers.SelectMany(static one => one.Answer.Stored).Except(groups).Order(StringComparer.Ordinal).ToArray() is [_, ..] others)
+        {
+            throw new JobRefusedException(
+                JobRefusal.Conflict,
+                $"these removed groups may have calls or keys with it: {string.Join(", ", others)}. Name them too, if their data may go. "
+                + "Otherwise put them back into the manifest for the drop");
+        }
+    }
 
     private static string[] FindGroups(string name, SiloAnswer<ServerGroups>[] answers, string[] silent)
     {

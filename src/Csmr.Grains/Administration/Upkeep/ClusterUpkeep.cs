@@ -27,7 +27,7 @@ internal sealed class ClusterUpkeep(
 
     public Task<RemovedServicesAnswer> ListRemovedAsync() => removed.ListAsync();
 
-    public Task<ResetAnswer> DropAsync(string name, bool? keepsInDoubt) => removed.DropAsync(name, keepsInDoubt);
+    public Task<ResetAnswer> DropAsync(IReadOnlyList<string> names, bool? keepsInDoubt) => removed.DropAsync(names, keepsInDoubt);
 
     public async Task<BalanceAnswer> GetBalanceAsync()
     {

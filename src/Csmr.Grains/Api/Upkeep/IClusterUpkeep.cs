@@ -22,10 +22,10 @@ public interface IClusterUpkeep
     /// <summary>Lists the services of which a server has data, although its manifest does not have them.</summary>
     Task<RemovedServicesAnswer> ListRemovedAsync();
 
-    /// <summary>Deletes the data of a service that no server's manifest has (<c>docs/operate/manifest-changes.md</c>).</summary>
-    /// <param name="name">The service, or one of its groups.</param>
-    /// <param name="keepsInDoubt">What becomes of calls that only this service could decide; null to stop if there are any.</param>
-    Task<ResetAnswer> DropAsync(string name, bool? keepsInDoubt);
+    /// <summary>Deletes the data of services that no server's manifest has (<c>docs/operate/manifest-changes.md</c>).</summary>
+    /// <param name="names">All removed services, or their groups.</param>
+    /// <param name="keepsInDoubt">What becomes of calls that only these could decide; null to stop if there are any.</param>
+    Task<ResetAnswer> DropAsync(IReadOnlyList<string> names, bool? keepsInDoubt);
 
     /// <summary>Tells what the balancer has done and will do (<c>docs/operate/balance.md</c>).</summary>
     Task<BalanceAnswer> GetBalanceAsync();
