@@ -6,7 +6,7 @@ namespace Csmr.EndToEnd.Tests.Builds;
 
 /// <summary>G14 on real servers: an old invoice of 119 stays one of 119, or the step is refused.</summary>
 [Collection(AloneCollection.Name)]
-[Trait("Long", "system")]
+[Trait("Long", "chaos")]
 public sealed class OldDataTests
 {
     private const string Manifest = """
@@ -36,7 +36,7 @@ public sealed class OldDataTests
         await cluster.CsmrAsync("export", "bills", cluster.Sub("lacking.jsonl"));
 
         await cluster.RollOutAsync(Write("long _rate = 21;", "_rate"));
-        await AwaitStatusAsync(cluster, static (_, status) => status.Contains(Lack, StringComparison.Ordinal));
+        await cluster.AwaitStatusAsync(static (_, status) => status.Contains(Lack, StringComparison.Ordinal));
         Assert.Equal(119, await CallAsync(cluster, "total"));
         await RequireRefusalAsync(cluster, "Finish or undo the rollout first", "checkpoint", "restore", "lacking", "--yes");
 
@@ -75,19 +75,7 @@ public sealed class OldDataTests
     private static async Task RollOutAsync(DataCluster cluster, string source)
     {
         await cluster.RollOutAsync(source);
-        await AwaitStatusAsync(cluster, static (code, status) => code == 0 && !status.Contains("left", StringComparison.Ordinal));
-    }
-
-    private static async Task AwaitStatusAsync(DataCluster cluster, Func<int?, string, bool> isWanted)
-    {
-        var status = "";
-        Assert.True(await Wait.SparinglyAsync(DataCluster.Limit, AskAsync, Cancellation), status);
-
-        async Task<bool> AskAsync()
-        {
-            await using var csmr = cluster.StartCsmr("upgrade", "status");
-            return isWanted(await csmr.WaitForExitAsync(DataCluster.Limit), status = csmr.Output);
-        }
+        await cluster.AwaitStatusAsync(static (code, status) => code == 0 && !status.Contains("left", StringComparison.Ordinal));
     }
 
     private static async Task RequireRefusalAsync(DataCluster cluster, string cure, params string[] arguments)

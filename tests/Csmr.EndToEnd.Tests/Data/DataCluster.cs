@@ -71,6 +71,19 @@ internal sealed class DataCluster(TemporaryDirectory place, ServerCluster server
         await KillAndStartAsync("n3");
     }
 
+    /// <summary>Waits until <c>csmr upgrade status</c> has a certain exit code and text.</summary>
+    public async Task AwaitStatusAsync(Func<int?, string, bool> isWanted)
+    {
+        var status = "";
+        Assert.True(await Wait.SparinglyAsync(Limit, AskAsync, Cancellation), status);
+
+        async Task<bool> AskAsync()
+        {
+            await using var csmr = StartCsmr("upgrade", "status");
+            return isWanted(await csmr.WaitForExitAsync(Limit), status = csmr.Output);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();

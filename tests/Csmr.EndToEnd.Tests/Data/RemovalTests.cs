@@ -7,7 +7,7 @@ namespace Csmr.EndToEnd.Tests.Data;
 
 /// <summary>An operator removes a service, or deletes one entity, on real servers.</summary>
 [Collection(AloneCollection.Name)]
-[Trait("Long", "system")]
+[Trait("Long", "chaos")]
 public sealed class RemovalTests
 {
     private const string Coupons = "coupons: {machine: coupon, partitions: {hash: {buckets: 16, groups: 2}}}";
@@ -106,6 +106,7 @@ public sealed class RemovalTests
 
         await cluster.CsmrAsync("move-keys", "coupons.0", "--into", "coupons.1");
         await cluster.RollOutAsync(Source.Replace("// more", Migration));
+        await cluster.AwaitStatusAsync(static (_, status) => status.Contains("migration 1") && !status.Contains("runs build"));
         await Assert.ThrowsAnyAsync<CsmrException>(() => CallAsync(cluster, "issue", new { key = "bad1", text = "new" }));
 
         foreach (var key in keys)

@@ -82,8 +82,11 @@ public sealed partial class MutantTests
             typeof(MutantHunt).Assembly,
         ]);
 
-    private static bool IsBelowTestKit(Assembly project) =>
-        typeof(SimulatedJournal).Assembly.GetReferencedAssemblies().Any(used => used.Name == project.GetName().Name);
+    // The projects behind a changed one are loaded again too.
+    private static bool IsBelowTestKit(Assembly project) => MutantHunt.Projects.SkipWhile(built => built != project)
+        .IntersectBy(typeof(SimulatedJournal).Assembly.GetReferencedAssemblies().Select(static used => used.Name), NameOf).Any();
+
+    private static string? NameOf(Assembly project) => project.GetName().Name;
 
     private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Value.Run(mutant, context =>
     {
