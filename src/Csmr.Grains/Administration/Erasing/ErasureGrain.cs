@@ -34,7 +34,7 @@ internal interface IErasureGrain : IAddressable
     /// <summary>Begins the server's part, or looks at it.</summary>
     /// <param name="slots">For each group, the entry that has erased its answers.</param>
     /// <param name="segment">That of the first answer; 0 for the first question.</param>
-    [Alias("Erase"), ResponseTimeout("00:00:05")]
+    [Alias("Erase"), ResponseTimeout("00:00:30")]
     Task<ErasureState> EraseAsync(Dictionary<string, long> slots, long segment);
 }
 
