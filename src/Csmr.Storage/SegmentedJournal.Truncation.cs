@@ -16,6 +16,8 @@ public sealed partial class SegmentedJournal
     /// <inheritdoc/>
     public IJournalFiles Files => _retirement;
 
+    internal SegmentRetirement Retirement => _retirement;
+
     /// <inheritdoc/>
     public void KeepEntries(GroupId group, long bytes)
     {
@@ -50,14 +52,6 @@ public sealed partial class SegmentedJournal
         {
             RaiseStart(current);
         }
-    }
-
-    /// <summary>Appends the record by which a group leaves. If it is the last group, no older segment stays.</summary>
-    internal void AppendLast(GroupId group, JournalRecord record, Action<Task> wait)
-    {
-        _retirement.RetireIfLast(group);
-        wait(AppendAsync(group, [record]));
-        ReleaseKept();
     }
 
     // No base may come for a long time, and the disk or an erasure may need the kept segments now.

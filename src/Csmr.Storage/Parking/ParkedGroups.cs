@@ -136,7 +136,7 @@ public sealed class ParkedGroups
         _journal.Recover(group);
         if (records.Count == 0)
         {
-            _journal.AppendLast(group, Parked, _wait);
+            _journal.Retirement.LetLeave(group, () => _wait(_journal.AppendAsync(group, [Parked])));
         }
         else
         {

@@ -33,13 +33,16 @@ internal sealed class SegmentRetirement(JournalRetention retention, SegmentRemov
         return Raise(Current + 1);
     }
 
-    /// <summary>Before the last group leaves: its last record begins a new segment, because nobody would write one later.</summary>
-    public void RetireIfLast(GroupId group)
+    /// <summary>Lets a group write the record by which it leaves. The last group begins a new segment, as nobody would later.</summary>
+    public void LetLeave(GroupId group, Action writeLast)
     {
         if (retention.ListHolders(long.MaxValue) is [var only] && only == group)
         {
             Raise(Current + 1);
         }
+
+        writeLast();
+        releaseKept();
     }
 
     // A journal without a group has nothing to delete, and nobody would write its next segment.
