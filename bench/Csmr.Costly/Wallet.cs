@@ -23,7 +23,7 @@ public sealed class Wallet
 
 /// <summary>The operation that the benchmark compares with steps in YAML.</summary>
 [Operations]
-public static class Teller
+public static class Bank
 {
     public static long Transfer(Wallet from, [Home] Wallet to, long amount)
     {

@@ -67,7 +67,7 @@ public class AtomicBenchmarks
     /// <summary>Two groups in their first state.</summary>
     [IterationSetup]
     public void Begin() => _groups = [.. _plan.Groups.Select(static group => new Group(
-        group.Id, new ReplicatedMachine(group.Machine, group.Settings, group: group.Id, language: new CompositeLanguage())))];
+        group.Id, new ReplicatedMachine(group.Shards[0].Machine, group.Shards[0].Settings, group: group.Id, language: new CompositeLanguage())))];
 
     /// <summary>Has all operations executed by both groups; the figures are of one operation.</summary>
     /// <returns>The slots that it took.</returns>

@@ -46,6 +46,20 @@ public readonly record struct ReplicaId(int Ordinal) : IComparable<ReplicaId>
 /// <param name="Name">The group's name, unique in a composition (<c>events</c>, <c>store.0</c>).</param>
 public readonly record struct GroupId(string Name)
 {
+    private const string GuestMark = ".guest";
+
+    /// <summary>The service of a shard. A shard has the name of its service, and a partition also a dot and more.</summary>
+    internal ReadOnlySpan<char> Service => Name.AsSpan().IndexOf('.') is >= 0 and var dot ? Name.AsSpan(0, dot) : Name;
+
+    /// <summary>
+    /// Whether it is a guest shard, such as <c>tellers.guest.0</c>. It has no keys, and gives a group the code of a service that moves
+    /// there.
+    /// </summary>
+    internal bool IsGuest => Name.AsSpan(Service.Length).StartsWith(GuestMark, StringComparison.Ordinal);
+
+    /// <summary>Names the guest shard that a service has in this group.</summary>
+    internal GroupId NameGuest(string service) => new($"{service}{GuestMark}{Name.AsSpan(Service.Length)}");
+
     /// <inheritdoc/>
     public override string ToString() => Name;
 }

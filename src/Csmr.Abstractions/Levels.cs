@@ -44,7 +44,7 @@ public static class Levels
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 
-    /// <summary>A call that counts, lists or deletes keys of a store ends or refuses when it has read 256 MiB of values.</summary>
+    /// <summary>A call that counts, lists or deletes keys of a store ends or refuses at 256 MiB of values, or a million expired keys.</summary>
     public const int BoundsScans = 11;
 
     /// <summary>A batch of commands ends when it has added a mebibyte to the memory. Its other commands are sent again.</summary>
@@ -85,4 +85,13 @@ public static class Levels
 
     /// <summary>An operator can delete an entity without running code of its class.</summary>
     public const int DeletesAnyKey = 11;
+
+    /// <summary>An operation whose entities are all in one group is one plain command.</summary>
+    public const int RunsMethods = 11;
+
+    /// <summary>Several services of entities can share a group.</summary>
+    public const int SharesGroups = 11;
+
+    /// <summary>Workflows and the times at which keys expire can move to disk. The previous release could not read them there.</summary>
+    public const int StoresWork = 11;
 }

@@ -51,6 +51,9 @@ public sealed class MachineDefinition
     /// <summary>Whether the machine is part of the platform. Its version then follows the group's level (<see cref="Levels"/>).</summary>
     public bool IsPartOfPlatform { get; init; }
 
+    /// <summary>The level from which a replica may move to disk, if the machine can. Entries below the floor know no tables.</summary>
+    internal int OnDiskSince { get; init; } = Levels.Floor;
+
     /// <summary>Whether a start loads its snapshot as one array. Other machines are streamed, or their state is a few bytes.</summary>
     internal bool IsLoadedWhole => !IsPartOfPlatform && !IsEntity;
 

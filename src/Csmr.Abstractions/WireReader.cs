@@ -173,7 +173,10 @@ public struct WireReader(ReadOnlyMemory<byte> bytes)
     }
 
     /// <summary>Returns the next byte without reading it; null at the end.</summary>
-    internal byte? Peek() => Has(1) ? _bytes.Span[_position] : null;
+    internal byte? Peek() => Peek(offset: 0);
+
+    /// <summary>The same for a later byte.</summary>
+    internal byte? Peek(int offset) => Has(offset + 1) ? _bytes.Span[_position + offset] : null;
 
     /// <summary>Reads all that is left, as one piece.</summary>
     internal ReadOnlyMemory<byte> Rest()

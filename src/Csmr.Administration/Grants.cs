@@ -14,7 +14,7 @@ public static class Grants
 
     /// <summary>Returns the name of the entity that a step calls; null for another machine.</summary>
     public static string? FindEntity(Plan plan, StepPlan step) =>
-        step.Router.Groups is [var first, ..] && plan.Group(first)?.Definition is { IsEntity: true } entity ? entity.Name : null;
+        step.Router.Groups is [var first, ..] && plan.Shard(first)?.Definition is { IsEntity: true } entity ? entity.Name : null;
 
     /// <summary>Whether it is a read that each entity gets. It shows private members, so only its own name grants it.</summary>
     private static bool ShowsStates(Plan plan, OperationPlan operation) => operation.Steps.Any(step =>

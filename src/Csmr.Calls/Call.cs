@@ -145,6 +145,18 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
         }
     }
 
+    /// <summary>A group has answered the whole call, which was <see cref="OneCommand"/>.</summary>
+    public void SettleMethod(in GroupResult result)
+    {
+        Run.SettleMethod(result.Outcome!, result.Location.Group);
+        for (var step = 0; step < _slots.Length; step++)
+        {
+            _slots[step] = Run.GetTrace(step).State == StepState.Done ? result.Slot.Number : 0;
+        }
+
+        Add(Run.Method!.Running, result.Slot, result.Outcome, result);
+    }
+
     /// <summary>
     /// A group has answered a step with its kept answer. A group checks the lease of a single command itself, but not those of steps, or of
     /// keys that have left it.

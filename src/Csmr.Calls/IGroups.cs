@@ -32,6 +32,13 @@ internal interface IGroups
     Task<bool> CollectAsync(
         Call call, CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take);
 
+    /// <summary>Asks the groups that have the entities of a method, or have had them, for their answer to it. None executes it.</summary>
+    /// <returns>Null if none of them knows the request's id.</returns>
+    ValueTask<GroupResult?> FindKeptAsync(Call call, StepCall method);
+
+    /// <summary>The level that a group is known to have reached.</summary>
+    int FindLevel(GroupId group);
+
     /// <summary>The time of a group in milliseconds; 0 for an unknown group.</summary>
     long FindTimeMs(GroupId group);
 }

@@ -10,22 +10,22 @@ namespace Csmr.Calls;
 
 /// <summary>Makes one atomic call of some rows. Each is a step with its key, so it follows that key as each call does.</summary>
 /// <param name="plan">The plan.</param>
-/// <param name="groups">The groups of a service with an <see cref="IRowStore"/>, in the order of its partitions.</param>
+/// <param name="shards">The shards of a service with an <see cref="IRowStore"/>, in the order of its partitions.</param>
 /// <param name="replaces">Whether a row replaces a key that exists.</param>
-internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
+internal sealed class RowImport(Plan plan, ShardPlan[] shards, bool replaces)
 {
     private const string Name = "$import";
 
     private static readonly ParameterDefinition Key = ParameterDefinition.Key("key", "");
 
     private readonly List<StepPlan> _steps = [];
-    private readonly Router[] _routers = Array.ConvertAll(groups, Router (group) => new SingleRouter(group.Id));
+    private readonly Router[] _routers = Array.ConvertAll(shards, Router (shard) => new SingleRouter(shard.Id));
 
     // The ways on which callers reach the service by a key.
     private readonly Router[] _exposed =
     [
         .. plan.Operations.SelectMany(static operation => operation.Steps).Select(static step => step.Router)
-            .Where(router => router.Keys is [] or [0] && router.Groups.Contains(groups[0].Id))
+            .Where(router => router.Keys is [] or [0] && router.Groups.Contains(shards[0].Id))
             .DistinctBy(static router => string.Join(' ', router.Groups)),
     ];
 
@@ -45,15 +45,15 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
             return "The value is missing, is nested too deeply, or has a member twice or a broken text. Or 'migration' is negative.";
         }
 
-        var part = groups[0].Function?.FindPartition(key) ?? 0;
-        if (_exposed.Length > 0 && !Array.Exists(_exposed, router => router.Route([Value.Of(key)]) == groups[part].Id))
+        var part = shards[0].Function?.FindPartition(key) ?? 0;
+        if (_exposed.Length > 0 && !Array.Exists(_exposed, router => router.Route([Value.Of(key)]) == shards[part].Id))
         {
             return "The manifest leads this key to another service. Import it there.";
         }
 
         var noted = notes is { ValueKind: JsonValueKind.Object } given ? JsonMarshal.GetRawUtf8Value(given).ToArray() : [];
         var row = new Row(key, json) { Migration = migration, TtlSeconds = ttlSeconds, Notes = noted, Class = Class };
-        var flaw = ((IRowStore)groups[0].Machine).TryMakeUpdate(row, replaces, groups[0].Settings, out var update);
+        var flaw = ((IRowStore)shards[0].Machine).TryMakeUpdate(row, replaces, shards[0].Settings, out var update);
         if (update is not null)
         {
             _steps.Add(ToStep(update, _routers[part]));

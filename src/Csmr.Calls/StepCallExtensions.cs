@@ -16,6 +16,22 @@ internal static class StepCallExtensions
         }
 
         var packed = writer.Finish();
-        return step.Location.Epoch > 0 ? new MovedKeyCall(step.Location.OriginalGroup, step.Location.Epoch, packed).Pack() : packed;
+        if (step.Entities is { } entities)
+        {
+            MethodKey[] keys =
+                [.. entities.Select(static one => new MethodKey(one.Position, one.Location.OriginalGroup, one.Key, one.Location.Epoch))];
+            return new MethodCall(keys, packed).Pack();
+        }
+
+        return step.Location.NamesShard ? new MovedKeyCall(step.Location.OriginalGroup, step.Location.Epoch, packed).Pack() : packed;
     }
+
+    /// <summary>Whether one of its keys was moved. Then another group may have the answer to an earlier try.</summary>
+    public static bool HasMovedKeys(in this StepCall step) =>
+        step.Entities?.Any(static entity => entity.Location.Epoch > 0) ?? step.Location.Epoch > 0;
+
+    /// <summary>Lists the keys of a step that <see cref="HasMovedKeys"/>, or of a method.</summary>
+    public static IEnumerable<PlannedKey> ListKeys(in this StepCall step) =>
+        step.Entities?.Select(static entity => new PlannedKey(entity.Location.OriginalGroup, entity.Key))
+        ?? [new(step.Location.OriginalGroup, PartitionFunction.GetKeyText(step.Invocation[step.Invocation.Operation.KeyParameters[0]]))];
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Csmr.Client;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
@@ -51,42 +52,19 @@ internal sealed class StepRunner(IGroups groups)
         call.OwnSession = call.Identity.IsRepeatable ? null : Session;
         try
         {
-            // A caller that accepts older states accepts states of different moments. But those of a store could lack a key that moves.
-            if ((call.AgeMsMax <= 0 || call.Plan.Steps.Any(static step => step.Store is not null)) && AtomicCall.IsNeeded(call))
+            if (await OneCommand.TryRunAsync(call, groups) is { } answer)
             {
-                return await new AtomicCall(call, groups, _clocks, _tentativeRate).RunAsync();
+                return answer;
             }
 
-            while (call.Run.TryNext(out var step))
+            var reply = await RunStepsAsync(call);
+            if (reply.Status != CallStatus.KeyReused || call.HasEffects || call.Run.Method is null)
             {
-                // Updates go through the log. So do the reads of an update that can be repeated: a repetition must see what the first try
-                // saw, because its later steps would differ otherwise.
-                var isOrdered = call.Identity.IsRepeatable || step.Invocation.Operation.Access == OperationAccess.Update;
-                var marked = step with { Mark = call.Mark is { IsSent: true } sent ? sent.Hash : null };
-                var result = await groups.SendAsync(call, marked, isOrdered);
-                if (result.Reason == NotExecutedReason.IdReused && call.Mark is { } mark)
-                {
-                    // An earlier try may have come from a gateway on the other side of the raise, which sends the other form.
-                    result = await groups.SendAsync(call, step with { Mark = mark.IsSent ? null : mark.Hash }, isOrdered);
-                }
-
-                step = call.Run.Relocate(step, result.Location);
-                if (result.Outcome is not { } outcome)
-                {
-                    return CallReplies.BrokenOff(call, step, result);
-                }
-
-                call.Add(step.Index, result.Slot, outcome, result);
-                call.Try?.Note(step, result);
-                if (result.IsKept)
-                {
-                    call.CheckLease(step.Index, outcome, groups.FindTimeMs(result.Location.Group));
-                }
-
-                call.Run.Answer(outcome);
+                return reply;
             }
 
-            return CallReplies.Of(call);
+            // If no group knows the id now, the other form was waiting for a move, and was not executed.
+            return await OneCommand.FindEarlierAsync(call, groups) ?? await RunStepsAsync(call);
         }
         finally
         {
@@ -96,6 +74,47 @@ internal sealed class StepRunner(IGroups groups)
                 Session.End(call.Identity.Sequence);
             }
         }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<CallReply> RunStepsAsync(Call call)
+    {
+        // A caller that accepts older states accepts states of different moments. But those of a store could lack a key that moves.
+        if ((call.AgeMsMax <= 0 || call.Plan.Steps.Any(static step => step.Store is not null)) && AtomicCall.IsNeeded(call))
+        {
+            return await new AtomicCall(call, groups, _clocks, _tentativeRate).RunAsync();
+        }
+
+        while (call.Run.TryNext(out var step))
+        {
+            // Updates go through the log. So do the reads of an update that can be repeated: a repetition must see what the first try
+            // saw, because its later steps would differ otherwise.
+            var isOrdered = call.Identity.IsRepeatable || step.Invocation.Operation.Access == OperationAccess.Update;
+            var marked = step with { Mark = call.Mark is { IsSent: true } sent ? sent.Hash : null };
+            var result = await groups.SendAsync(call, marked, isOrdered);
+            if (result.Reason == NotExecutedReason.IdReused && call.Mark is { } mark)
+            {
+                // An earlier try may have come from a gateway on the other side of the raise, which sends the other form.
+                result = await groups.SendAsync(call, step with { Mark = mark.IsSent ? null : mark.Hash }, isOrdered);
+            }
+
+            step = call.Run.Relocate(step, result.Location);
+            if (result.Outcome is not { } outcome)
+            {
+                return CallReplies.BrokenOff(call, step, result);
+            }
+
+            call.Add(step.Index, result.Slot, outcome, result);
+            call.Try?.Note(step, result);
+            if (result.IsKept)
+            {
+                call.CheckLease(step.Index, outcome, groups.FindTimeMs(result.Location.Group));
+            }
+
+            call.Run.Answer(outcome);
+        }
+
+        return CallReplies.Of(call);
     }
 
     // The answer has the id of the request, although no group has got it.

@@ -41,7 +41,7 @@ internal sealed class StepSight(Plan plan)
     private static bool IsUnchanged(OperationPlan operation) =>
         operation.Spread is not null
         || (SingleStepPlans.IsPlain(operation) && KeyReach.HasBoundsOfMachine(operation))
-        || operation is { IsMethod: true, Return: [FieldExpression] };
+        || operation is { MethodSteps: not null, Return: [FieldExpression] };
 
     private static bool TakesFrom(StepPlan step, bool[] hidden) =>
         step.Arguments.Append(step.When).Append(step.Require).OfType<Expression>().SelectMany(static expression => expression.All())

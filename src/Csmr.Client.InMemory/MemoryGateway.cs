@@ -16,6 +16,7 @@ internal sealed class MemoryGateway
     private const int HopsMax = 100;
 
     private readonly Plan _plan;
+    private readonly FirstLocations _locations;
     private readonly TimeProvider _clock;
     private readonly DeliveryPlanner _deliveries;
     private readonly MemoryGroups _groups;
@@ -26,11 +27,12 @@ internal sealed class MemoryGateway
     public MemoryGateway(Plan plan, TimeProvider clock)
     {
         (_plan, _groups) = (plan, new MemoryGroups(plan, clock));
-        _binder = new CallBinder(plan, locations: null, CallLimits.Default with { ArgumentsBytesMax = int.MaxValue }, clock);
+        _locations = new FirstLocations(plan);
+        _binder = new CallBinder(plan, _locations, CallLimits.Default with { ArgumentsBytesMax = int.MaxValue }, clock);
         _steps = new StepRunner(_groups);
         _clock = clock;
-        _deliveries = new DeliveryPlanner(plan, locations: null);
-        _workflows = WorkflowBinding.Of(plan, locations: null, CallLimits.Default, clock);
+        _deliveries = new DeliveryPlanner(plan, _locations);
+        _workflows = WorkflowBinding.Of(plan, _locations, CallLimits.Default, clock);
     }
 
     public WorkflowService? Workflows => _workflows?.Service;
@@ -87,7 +89,7 @@ internal sealed class MemoryGateway
         {
             foreach (var round in _groups.Senders.SelectMany(sender => _deliveries.Begin(GroupOutboxes.Capture(sender), sender.TimeMs)))
             {
-                round.Batches.ForEach(batch => Run(MessagePlans.Bind(round.ToPlan(batch), locations: null, _clock)));
+                round.Batches.ForEach(batch => Run(MessagePlans.Bind(round.ToPlan(batch), _locations, _clock)));
                 _deliveries.End(round);
             }
         }

@@ -15,9 +15,9 @@ internal sealed class MemoryGroup
     /// <summary>Creates the machine in its first state, and at its newest version.</summary>
     public MemoryGroup(GroupPlan plan, long timeMs, Action<string, Exception, string?> failed)
     {
-        Machine = new ReplicatedMachine(plan.Machine, plan.Settings, limits: null, plan.Id, new CompositeLanguage()) { Failed = failed };
+        Machine = new ReplicatedMachine(GroupCode.Of(plan), plan.Id, new CompositeLanguage(), builds: null) { Failed = failed };
         Machine.Writes.Changes = plan.IsFollowed ? new ChangeHistory() : null;
-        var version = plan.Machine.Definition is { IsPartOfPlatform: false } own ? own.Version : MachineDefinition.FirstVersion;
+        var version = plan.Definition is { IsPartOfPlatform: false } own ? own.Version : MachineDefinition.FirstVersion;
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, version);
         Machine.Apply(Machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(timeMs, raised)), replies: null);
     }

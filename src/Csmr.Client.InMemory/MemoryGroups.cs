@@ -1,5 +1,6 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 
@@ -85,6 +86,15 @@ internal sealed class MemoryGroups : IGroups
     public Task<bool> CollectAsync(
         Call call, CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take) =>
         Task.FromResult(false);
+
+    public ValueTask<GroupResult?> FindKeptAsync(Call call, StepCall method)
+    {
+        var question = RequestStatusQuery.For(call.Identity.ToCommand(method.Index, method.Pack())).Pack();
+        var kept = RequestStatusQuery.ReadAnswer(Read(method.Group, question).Outcome!, out _);
+        return new(kept is { } reply ? GroupResult.Of(reply) with { Location = method.Location } : null);
+    }
+
+    public int FindLevel(GroupId group) => Levels.Newest;
 
     public long FindTimeMs(GroupId group) => _groups[group].Machine.TimeMs;
 

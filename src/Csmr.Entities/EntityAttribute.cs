@@ -14,6 +14,12 @@ public sealed class EntityAttribute : Attribute
     /// <summary>The name in manifests; null if it follows from the class. Give it before you rename the class.</summary>
     public string? Name { get; }
 
+    /// <summary>
+    /// The group that stores the entities. Classes with the same group share one log. Null for the default, which is <c>entities</c>
+    /// without a manifest. In a manifest, a service's <c>group</c> comes first, then this, then <c>defaults.group</c>.
+    /// </summary>
+    public string? Group { get; set; }
+
     /// <summary>A class whose properties are the settings that a manifest may give (<see cref="EntityContext.Settings{T}"/>).</summary>
     public Type? Settings { get; set; }
 

@@ -10,6 +10,12 @@ namespace Csmr.Grains;
 /// </summary>
 internal sealed class Ticker : IDisposable
 {
+    // So many awake duties have a turn in each tick, however busy the server is.
+    private const int QuickDuties = 16;
+
+    // A leader whose ticks take so many times as long still sends its heartbeats in time for a quick follower.
+    private const int SlownessMax = 4;
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -21,6 +27,7 @@ internal sealed class Ticker : IDisposable
     private Deadline _nextSecond;
     private int _second;
     private int _isTicking;
+    private volatile int _awake;
     private bool _isSlow;
 
     /// <summary>Makes it.</summary>
@@ -50,17 +57,28 @@ internal sealed class Ticker : IDisposable
         }
     }
 
-    /// <summary>Runs the work as turns of the grain that calls this. A tick is left out if the turn of the last one is not over.</summary>
+    /// <summary>
+    /// Runs the work as turns of the grain that calls this. A tick is left out if the turn of the last one is not over. If many duties are
+    /// awake, further ticks are left out after a late turn. Else their heartbeats would take the processors that the calls need.
+    /// </summary>
     public Duty AddTurns(Action work)
     {
         var turns = TaskScheduler.Current;
         var isWaiting = 0;
-        return Add(Queue);
+        var queuedAt = 0L;
+        var ticksToSkip = 0;
+        Duty? duty = null;
+        duty = new Duty(this, Queue);
+        Add(duty);
+        return duty;
 
         void Queue()
         {
-            if (Interlocked.Exchange(ref isWaiting, 1) == 0)
+            // No beat of an idle duty is left out.
+            if (Volatile.Read(ref isWaiting) == 0 && (!duty!.IsAwake || --ticksToSkip < 0))
             {
+                isWaiting = 1;
+                queuedAt = _clock.GetTimestamp();
                 _ = Task.Factory.StartNew(TakeTurn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, turns);
             }
         }
@@ -68,6 +86,7 @@ internal sealed class Ticker : IDisposable
         void TakeTurn()
         {
             work();
+            ticksToSkip = CountTicksToSkip(_clock.GetElapsedTime(queuedAt));
             Volatile.Write(ref isWaiting, 0);
         }
     }
@@ -83,6 +102,15 @@ internal sealed class Ticker : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
+
+    /// <summary>Counts the ticks to leave out after a turn that has ended so long after its tick.</summary>
+    private int CountTicksToSkip(TimeSpan delay)
+    {
+        var ticksMax = Math.Clamp(_awake / QuickDuties, 1, SlownessMax);
+        var ticks = Math.Min(Math.Ceiling(SlownessMax * delay / _tick), ticksMax);
+        var passed = Math.Floor(delay / _tick);
+        return (int)Math.Max(ticks - passed - 1, 0);
+    }
 
     private void Tick()
     {
@@ -116,7 +144,8 @@ internal sealed class Ticker : IDisposable
     {
         lock (_lock)
         {
-            var isSlow = !Array.Exists(_duties, static duty => duty.IsAwake);
+            _awake = _duties.Count(static duty => duty.IsAwake);
+            var isSlow = _awake == 0;
             if (isSlow || _isSlow)
             {
                 _timer.Change(isSlow ? _nextSecond.Left : _tick, isSlow ? Second : _tick);

@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Plans;
 using Csmr.Hosting.Seeds;
@@ -12,6 +13,9 @@ namespace Csmr.Hosting;
 /// <remarks>The server that ships with CSMR has no program.</remarks>
 internal sealed class ServerRun(ServerOptions options, UserProgram? program, ServerLog log) : IAsyncDisposable
 {
+    // Each node can correct the groups once.
+    private const int StartsMax = 4;
+
     private SeedMembership? _seeds;
     private SiloSet? _silos;
     private CertificateExpiry? _expiry;
@@ -33,10 +37,66 @@ internal sealed class ServerRun(ServerOptions options, UserProgram? program, Ser
 
     private TimeSpan DrainLimit => TimeSpan.FromSeconds(options.DrainSeconds);
 
+    /// <summary>Starts the server. Without a manifest, it begins again if the cluster has its classes in other groups.</summary>
     public async Task StartAsync(CancellationToken stop)
     {
+        var learned = new Dictionary<string, string>();
+        for (var start = 1; ; start++)
+        {
+            try
+            {
+                await StartOnceAsync(new ClassGroups(options, learned), stop);
+                return;
+            }
+            catch (Exception cause) when (start < StartsMax && FindGroups(cause) is { } groups)
+            {
+                learned = groups.UnionBy(learned, static one => one.Key).ToDictionary();
+                await UndoStartAsync(groups);
+            }
+        }
+    }
+
+    /// <summary>Prepares a normal stop.</summary>
+    public async Task DrainAsync()
+    {
+        await Drain.RunAsync(Silos, DrainLimit, log.Information);
+        _seeds?.BeginStop();
+        await log.Information.WriteLineAsync("Stopping ...");
+        _isDrained = true;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await using var seeds = _seeds;
+        seeds?.BeginStop(); // a stop after a failure has no drain
+        _expiry?.Dispose();
+        if (_silos is not null)
+        {
+            await _silos.DisposeAsync();
+        }
+
+        if (seeds is not null && _isDrained)
+        {
+            await seeds.LeaveAsync();
+        }
+    }
+
+    private static IReadOnlyDictionary<string, string>? FindGroups(Exception cause) =>
+        (StartFailures.Explain(cause).InnerException as IncompatibleSiloException)?.Groups;
+
+    private async Task UndoStartAsync(IReadOnlyDictionary<string, string> groups)
+    {
+        var places = groups.Select(static one => $"{one.Key} in '{one.Value}'").Order(StringComparer.Ordinal);
+        await log.Information.WriteLineAsync($"The cluster has {string.Join(", ", places)}. Starting again with these groups.");
+        await DisposeAsync();
+        _silos = null;
+        _seeds = null;
+    }
+
+    private async Task StartOnceAsync(ClassGroups classes, CancellationToken stop)
+    {
         var data = options.Role == ServerRole.Gateway ? null : options.DataDirectory;
-        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data, hasAllNodes: options.Role == ServerRole.All);
+        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data, hasAllNodes: options.Role == ServerRole.All, classes);
         await WriteBuildsAsync(plan);
         if (program is null && options.Role != ServerRole.Replica)
         {
@@ -65,45 +125,23 @@ internal sealed class ServerRun(ServerOptions options, UserProgram? program, Ser
         _expiry = new CertificateExpiry(options, log.Warnings.WriteLine, TimeProvider.System);
     }
 
-    /// <summary>Prepares a normal stop.</summary>
-    public async Task DrainAsync()
-    {
-        await Drain.RunAsync(Silos, DrainLimit, log.Information);
-        _seeds?.BeginStop();
-        await log.Information.WriteLineAsync("Stopping ...");
-        _isDrained = true;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await using var seeds = _seeds;
-        seeds?.BeginStop(); // a stop after a failure has no drain
-        _expiry?.Dispose();
-        if (_silos is not null)
-        {
-            await _silos.DisposeAsync();
-        }
-
-        if (seeds is not null && _isDrained)
-        {
-            await seeds.LeaveAsync();
-        }
-    }
-
     // Before the replicas start: an earlier build may crash the process, and the operator then needs its id.
     private async Task WriteBuildsAsync(Plan plan)
     {
-        var machines = plan.Groups.Where(static group => group.Build is not null).DistinctBy(static group => group.Machine).ToArray();
-        foreach (var build in machines.GroupBy(static group => group.Build, static group => group.Machine))
+        var machines = plan.Groups.Where(static group => group.Build is not null)
+            .SelectMany(static group => group.Shards, static (group, shard) => (group.Build, shard.Machine)).Distinct().ToArray();
+        foreach (var build in machines.GroupBy(static one => one.Build, static one => one.Machine))
         {
             var names = string.Join(", ", build.Select(static machine => machine.Definition.Name));
-            var texts = Build.Find(build.First())!.TextOrder is { } order ? $" It compares texts in the order '{order}'." : "";
+            var texts = build.Select(static machine => Build.Find(machine)!.TextOrder).OfType<string>().FirstOrDefault() is { } order
+                ? $" It compares texts in the order '{order}'."
+                : "";
             await log.Information.WriteLineAsync($"Build {build.Key} has {names}.{texts}");
         }
 
         // Only there do the replicas share a process.
         var comparer = options.Role == ServerRole.All ? new AnswerComparer(log.Warnings.WriteLine) : null;
-        foreach (var entity in machines.Select(static group => group.Machine).OfType<EntityType>())
+        foreach (var entity in machines.Select(static one => one.Machine).OfType<EntityType>())
         {
             entity.Comparer = comparer;
         }

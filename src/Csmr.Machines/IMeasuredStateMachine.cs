@@ -30,4 +30,7 @@ public readonly record struct QueueFigures(long Count, long Failed, long WaitMs)
     public long Progress { get; init; }
 
     public bool IsPaused { get; init; }
+
+    /// <summary>Returns the figures of two queues together.</summary>
+    public QueueFigures Add(QueueFigures other) => new(Count + other.Count, Failed + other.Failed, Math.Max(WaitMs, other.WaitMs));
 }

@@ -13,8 +13,5 @@ internal sealed record Operation<TMachine>(OperationDefinition Definition)
         _ => static _ => Csmr.Footprint.Everything,
     };
 
-    /// <summary>Saves what rolls the update back (<see cref="IUndoableStateMachine.Save"/>); null if the machine's own way fits.</summary>
-    public Func<TMachine, Invocation, ApplyContext, ReadOnlyMemory<byte>>? Save { get; init; }
-
     public required Func<TMachine, Invocation, ApplyContext, Outcome> Apply { get; init; }
 }

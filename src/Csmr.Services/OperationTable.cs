@@ -18,9 +18,15 @@ internal sealed class OperationTable<TMachine>(params Operation<TMachine>[] oper
     public Footprint FootprintOf(Invocation invocation) => Find(invocation).Footprint(invocation);
 
     public MachineDefinition Define(string name, string summary, params SettingDefinition[] settings) =>
+        Define(name, summary, Levels.Floor, settings);
+
+    /// <summary>Defines a machine that came to the tables after they were released.</summary>
+    /// <param name="onDiskSince">The level from which tables may have the rows of this machine.</param>
+    public MachineDefinition Define(string name, string summary, int onDiskSince, params SettingDefinition[] settings) =>
         new(name, summary, [.. operations.Select(static operation => operation.Definition)], settings)
         {
             Version = Levels.Newest,
             IsPartOfPlatform = true,
+            OnDiskSince = onDiskSince,
         };
 }

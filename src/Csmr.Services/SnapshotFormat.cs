@@ -26,6 +26,15 @@ internal static class SnapshotFormat
         }
     }
 
+    /// <summary>Reads a value that is a text or null.</summary>
+    public static string? TextOrNull(ref WireReader reader) => ToText(reader.Value());
+
+    public static string? ToText(Value text)
+    {
+        Require(text.Kind is ValueKind.Null or ValueKind.String, "the id of a job is no text");
+        return text.IsNull ? null : text.AsString();
+    }
+
     /// <summary>Reads a positive number that was written as an unsigned one.</summary>
     public static long Positive(ref WireReader reader)
     {

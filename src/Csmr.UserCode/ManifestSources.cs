@@ -37,13 +37,19 @@ public static class ManifestSources
         Create(name, path => path == name ? yaml : null, program, excuses);
 
     /// <summary>Writes the manifest of entities that have none: each is one exposed service that clients can follow.</summary>
+    /// <remarks>The new classes share one group, unless they name another one.</remarks>
     /// <param name="program">The name of the program.</param>
     /// <param name="entities">The entities.</param>
     /// <param name="assemblies">Further assemblies with operations. A class of operations is exposed if all its entities are given.</param>
+    /// <param name="stored">The group of each service that the cluster has already.</param>
     /// <exception cref="MachineCatalogException">A class cannot be used.</exception>
-    public static string WriteDefault(string program, IReadOnlyCollection<Type> entities, params IEnumerable<Assembly> assemblies)
+    public static string WriteDefault(
+        string program,
+        IReadOnlyCollection<Type> entities,
+        IEnumerable<Assembly>? assemblies = null,
+        IReadOnlyDictionary<string, string>? stored = null)
     {
-        var classes = entities.Select(static entity => entity.Assembly).Union(assemblies).SelectMany(OperationClasses.List)
+        var classes = entities.Select(static entity => entity.Assembly).Union(assemblies ?? []).SelectMany(OperationClasses.List)
             .Where(operations => OperationClasses.ListEntities(operations).All(entities.Contains))
             .Select(OperationClasses.Describe).ToArray();
         var words = JsonNamingPolicy.KebabCaseLower.ConvertName(program).Select(static one => char.IsAsciiLetterOrDigit(one) ? one : ' ');
@@ -51,7 +57,15 @@ public static class ManifestSources
         var services = entities.Select(static entity => JsonSerializer.Serialize(EntityType.GetName(entity))).ToArray();
         var receivers = entities.SelectMany(static entity => MachineAssemblies.ReadEntity(entity).Definition.Receivers)
             .Concat(classes.SelectMany(static one => one.Load()).SelectMany(static method => method.Receivers));
-        string[] all = receivers.Contains(Receiver.Queue) ? [.. services, Receiver.Queue] : services;
+        var groups = GroupChoice.Choose(entities, stored ?? new Dictionary<string, string>(), classes.Select(static one => one.Name));
+        var lines = entities.Select(EntityType.GetName).Select(service => WriteService(service, groups[service])).ToList();
+        var all = services.ToList();
+        if (receivers.Contains(Receiver.Queue))
+        {
+            all.Add(Receiver.Queue);
+            lines.Add($"{Receiver.Queue}: {{machine: {Receiver.Queue}}}");
+        }
+
         var exposed = string.Join(", ", all.Union(classes.Select(static one => JsonSerializer.Serialize(one.Name))));
         var hasWorkflows = (receivers.Contains(Receiver.Workflow) || Libraries.OfServer.ContainsKey("Csmr.DurableTask"))
             && !entities.Select(EntityType.GetName).Concat(classes.Select(static one => one.Name)).Any(IsNameOfWorkflows);
@@ -60,10 +74,16 @@ public static class ManifestSources
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: "{{(name.Length is > 0 and <= 40 ? name : "entities")}}"}
-            services: { {{string.Join(", ", all.Select(static service => $"{service}: {{machine: {service}}}"))}}{{workflows}} }
+            services: { {{string.Join(", ", lines)}}{{workflows}} }
             expose: [{{exposed}}]
             changes: [{{string.Join(", ", services)}}]
             """;
+    }
+
+    private static string WriteService(string name, string group)
+    {
+        var quoted = JsonSerializer.Serialize(name);
+        return $"{quoted}: {{machine: {quoted}, group: {JsonSerializer.Serialize(group)}}}";
     }
 
     private static bool IsNameOfWorkflows(string name) => name is WorkflowService or Receiver.Workflow;

@@ -46,14 +46,21 @@ public sealed class ReleasedDataTests
         await using var server = await ServerProcess.StartReadyAsync(
             "--manifest", manifest, "--data", folder.Sub("data"), "--state-on-disk", "always");
         await CheckAnswersAsync(server.Http, release);
+        Assert.DoesNotContain(ListTables(folder.Sub("data")), IsOfWork);
         await FinishUpgradeAsync(server.Http);
+        Assert.True(await Wait.SparinglyAsync(TimeSpan.FromMinutes(2), HasWorkMovedAsync, TestContext.Current.CancellationToken));
         await CheckAnswersAsync(server.Http, release);
         var offer = new { key = "later", price = 1.5m, tag = "new" };
         using var offered = await server.Http.PostAsJsonAsync("/v1/offer", offer, TestContext.Current.CancellationToken);
 
         Assert.True(offered.IsSuccessStatusCode, server.Output);
         Assert.Equal(0, await server.TerminateAsync());
-        Assert.Equal(stored, ListTables(folder.Sub("data")));
+        Assert.Equal(stored, ListTables(folder.Sub("data")).Where(static table => !IsOfWork(table)));
+
+        static bool IsOfWork(string table) => table.Split('/')[^3] is "flows" or "jobs" or "times";
+
+        // Workflows, queues and schedules get their first tables when the upgrade is finished, at each of the three replicas.
+        Task<bool> HasWorkMovedAsync() => Task.FromResult(ListTables(folder.Sub("data")).Count(IsOfWork) == 3 * 3);
     }
 
     /// <summary>The newest backup has only the changes since its base.</summary>

@@ -104,7 +104,7 @@ public sealed class ShopTests(ITestOutputHelper output)
 
         using var stop = new CancellationTokenSource();
         var buying = Task.WhenAll(Enumerable.Range(0, 4).Select(buyer => BuyAsync(cluster, shop, buyer, stop.Token)));
-        foreach (var (group, worker) in new[] { ("stock", "gw1"), ("jobs", "gw2") })
+        foreach (var (group, worker) in new[] { ("entities", "gw1"), ("jobs", "gw2") })
         {
             await WaitForOrdersAsync(buying);
             ClusterServer[] victims = [(await cluster.LeaderOfAsync(group, Cancellation))!, cluster[worker]];

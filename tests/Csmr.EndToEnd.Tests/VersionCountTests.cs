@@ -20,7 +20,7 @@ public sealed class VersionCountTests
         File.WriteAllText(folder.Sub("manifest.yaml"), ChaosManifest.Text(["n1", "n2", "n3"]));
         var group = ChaosPlan.Read(folder.Sub("manifest.yaml")).Group(new GroupId("low"))!;
         var put = new WireWriter();
-        new Invocation(group.Machine.Definition.Find("put")!, [Value.Of("apple"), Value.OfJson("1"u8.ToArray()), Value.Null]).Write(put);
+        new Invocation(group.Definition.Find("put")!, [Value.Of("apple"), Value.OfJson("1"u8.ToArray()), Value.Null]).Write(put);
         var log = Enumerable.Range(1, times).Select(sequence =>
         {
             var batch = new WireWriter();

@@ -17,13 +17,20 @@ public static class SourceAssembly
     public static string[] ListOfRelease(string? folder) =>
         folder is null ? [] : [Path.Combine(folder, "Csmr.Abstractions.dll"), Path.Combine(folder, "Csmr.Entities.dll")];
 
-    public static byte[] Compile(string name, string source, bool isOptimized = false, params string[] libraries)
+    public static byte[] Compile(string name, string source, bool isOptimized = false, params string[] libraries) =>
+        Compile(name, source, OutputKind.DynamicallyLinkedLibrary, isOptimized, libraries);
+
+    /// <summary>Compiles a text that has a method <c>Main</c>.</summary>
+    public static byte[] CompileProgram(string name, string source, params string[] libraries) =>
+        Compile(name, source, OutputKind.ConsoleApplication, isOptimized: false, libraries);
+
+    private static byte[] Compile(string name, string source, OutputKind kind, bool isOptimized, string[] libraries)
     {
         var references = LoadableAssemblies
             .Where(static name => name is "Csmr.Abstractions" or "Csmr.Entities" || name.StartsWith("System.", StringComparison.Ordinal))
             .Where(own => !Array.Exists(libraries, library => Path.GetFileName(library) == Path.GetFileName(own.Display)))
             .Concat(libraries.Select(static library => MetadataReference.CreateFromFile(library)));
-        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, deterministic: true, allowUnsafe: true)
+        var options = new CSharpCompilationOptions(kind, deterministic: true, allowUnsafe: true)
             .WithOptimizationLevel(isOptimized ? OptimizationLevel.Release : OptimizationLevel.Debug);
         var compilation = CSharpCompilation.Create(name, [CSharpSyntaxTree.ParseText(source)], references, options);
         using var assembly = new MemoryStream();

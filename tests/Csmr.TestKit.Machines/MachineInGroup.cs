@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 using Csmr.Replication.Preparing;
 
 namespace Csmr.TestKit.Machines;
@@ -15,7 +16,7 @@ public sealed class MachineInGroup
     /// <param name="version">The version that the machine has.</param>
     public MachineInGroup(IStateMachineType type, MachineSettings settings, int version)
     {
-        _maker = new MachineFactory(type, settings);
+        _maker = new MachineFactory(new MachineBuild("", type, settings));
         _maker.Raise(type.Definition.IsPartOfPlatform ? Math.Max(version, Levels.First) : Levels.Newest, version);
         _executor = Start();
     }
@@ -65,7 +66,7 @@ public sealed class MachineInGroup
     public byte[] Snapshot()
     {
         var writer = new WireWriter();
-        _executor.OwnMachine.Capture().Write(writer);
+        _executor.Locations.OwnMachine.Capture().Write(writer);
         return writer.ToArray();
     }
 
@@ -77,6 +78,14 @@ public sealed class MachineInGroup
         var reader = new WireReader(snapshot);
         _executor = Start();
         _executor.Restore(ref reader, hasLocations: false);
+    }
+
+    /// <summary>Executes a call that may be rolled back, and returns its image too.</summary>
+    internal (Outcome Outcome, ReadOnlyMemory<byte>? Image) ExecuteWithImage(Invocation call, in ApplyContext context)
+    {
+        var image = Save(call, context);
+        var outcome = Execute(call, context);
+        return (outcome, _executor.Images.TryEndSave(ref image, MachineImages.BytesMax) ? image : null);
     }
 
     /// <summary>Executes a batch as a replica with several threads does.</summary>

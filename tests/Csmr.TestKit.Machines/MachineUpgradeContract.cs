@@ -1,3 +1,4 @@
+using System.Text;
 using Csmr.Machines;
 using Xunit;
 
@@ -105,9 +106,9 @@ public abstract class MachineUpgradeContract
             var call = generator.Next();
             var context = generator.NextContext();
             Assert.Equal(Describe(first.FootprintToTakeBack(call)), Describe(second.FootprintToTakeBack(call)));
-            Assert.Equal(first.Save(call, context)?.ToArray(), second.Save(call, context)?.ToArray());
-            generator.See(first.Execute(call, context));
-            second.Execute(call, context);
+            var (outcome, image) = first.ExecuteWithImage(call, context);
+            Assert.Equal(image?.ToArray(), second.ExecuteWithImage(call, context).Image?.ToArray());
+            generator.See(outcome);
         }
     });
 
@@ -143,11 +144,16 @@ public abstract class MachineUpgradeContract
     }
 
     /// <summary>Calls all machines: each answer, footprint and state must be that of the first one.</summary>
+    // A log has texts as UTF-8, so no replica gets half of a surrogate pair.
+    private static Invocation AsInTheLog(Invocation call) => new(call.Operation, Array.ConvertAll(
+        call.Arguments.ToArray(),
+        static one => one.Kind == ValueKind.String ? Value.Of(Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(one.AsString()))) : one));
+
     private static void AssertSame(InvocationGenerator generator, int calls, bool isBounded, params MachineUnderTest[] machines)
     {
         for (var i = 0; i < calls; i++)
         {
-            var call = !isBounded && generator.Below(4) == 0 ? generator.NextUnbounded() : generator.Next();
+            var call = !isBounded && generator.Below(4) == 0 ? AsInTheLog(generator.NextUnbounded()) : generator.Next();
             var context = generator.NextContext();
             var footprint = Describe(machines[0].FootprintOf(call));
             var answer = Try(machines[0], call, context);

@@ -38,8 +38,7 @@ internal sealed class PutBackCheck(MachineDefinition definition, InvocationGener
         {
             CallOthers(held);
             var context = generator.NextContext();
-            var image = machine.Save(step, context);
-            var outcome = machine.Execute(step, context);
+            var (outcome, image) = machine.ExecuteWithImage(step, context);
             generator.See(outcome);
             if (outcome.IsDone)
             {

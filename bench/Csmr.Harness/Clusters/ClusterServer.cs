@@ -192,11 +192,16 @@ public sealed class ClusterServer : IAsyncDisposable
             : ["--clustering", "postgres", "--postgres", _cluster.Postgres.ConnectionString];
         List<string> arguments =
         [
-            "--role", IsReplica ? "replica" : "gateway", "--name", Name, "--manifest", _cluster.ManifestFile,
+            "--role", IsReplica ? "replica" : "gateway", "--name", Name,
             .. clustering, "--advertise", Place.Address,
             "--silo-port", siloPort.ToString(culture), "--gateway-port", gatewayPort.ToString(culture),
             "--log", _cluster.Options.ServerLog,
         ];
+        if (_cluster.Options.UsesManifest)
+        {
+            arguments.AddRange(["--manifest", _cluster.ManifestFile]);
+        }
+
         if (IsReplica)
         {
             arguments.AddRange(["--data", dataParent ?? Path.GetDirectoryName(Directory)!, "--snapshot-journal-mib", _cluster.Options.SnapshotJournalMib.ToString(culture)]);

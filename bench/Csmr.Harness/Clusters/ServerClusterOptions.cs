@@ -32,6 +32,9 @@ public sealed class ServerClusterOptions
     /// <summary>The manifest's text for the names of the replicas' silos.</summary>
     public required Func<IReadOnlyList<string>, string> Manifest { get; set; }
 
+    /// <summary>Whether the servers get <c>--manifest</c>. A program with entities needs none.</summary>
+    public bool UsesManifest { get; init; } = true;
+
     /// <summary>Whether segments that replicas delete are kept, to be judged.</summary>
     public bool IsArchived { get; init; } = true;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Csmr.Load.Compare.Books;
 using Csmr.Load.Compare.Large;
 using Csmr.Load.Compare.Research;
 using Csmr.Load.Compare.Small;
@@ -27,8 +28,8 @@ public sealed class Comparison
     /// <summary>The parts that a quick look leaves out.</summary>
     public static IReadOnlyList<string> LongParts { get; } =
         [
-            "entities", "operations", "transfers", "indexes", "large", "workflows", "composite", .. SmallMachines.Parts, "research",
-            .. UpkeepFigures.Parts,
+            "entities", "operations", "transfers", BookFigures.Part, "indexes", "large", "workflows", "composite", .. SmallMachines.Parts,
+            "research", .. UpkeepFigures.Parts,
         ];
 
     /// <summary>The parts.</summary>
@@ -100,6 +101,7 @@ public sealed class Comparison
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "operations" => new OperationFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "transfers" => new TransferFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
+        BookFigures.Part => new BookFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "indexes" => new IndexFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "large" => new LargeFigures(_contest, _results, _log, _cancellation).MeasureAsync(),

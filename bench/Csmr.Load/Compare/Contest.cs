@@ -57,6 +57,18 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
             await Loads.FillAsync(target);
         }
 
+        await WarmUpAsync(target, time, loads);
+    }
+
+    /// <summary>Lets a side that has its data compile what the loads need.</summary>
+    /// <param name="target">The way to it.</param>
+    /// <param name="time">For how long it is loaded.</param>
+    /// <param name="loads">The loads.</param>
+    /// <returns>Completes when it is warm.</returns>
+    public async Task WarmUpAsync(ILoadTarget target, TimeSpan time, params IReadOnlyList<Load> loads)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        ArgumentNullException.ThrowIfNull(loads);
         foreach (var load in loads)
         {
             await target.OpenAsync(64);

@@ -17,7 +17,7 @@ internal sealed class EntityFigures(Contest contest, Results results, Action<str
           accounts: {machine: wallet}
           store: {machine: kv}
           jobs: {machine: queue}      # a wallet can leave jobs
-        expose: [accounts, store, teller]
+        expose: [accounts, store, bank]
         """;
 
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);

@@ -36,19 +36,19 @@ public abstract class HttpTarget(string name, params IReadOnlyList<Uri> urls) : 
     }
 
     /// <inheritdoc/>
-    public abstract ValueTask PutAsync(int client, int key, int value);
+    public virtual ValueTask PutAsync(int client, int key, int value) => throw new NotSupportedException();
 
     /// <inheritdoc/>
-    public abstract ValueTask GetAsync(int client, int key);
+    public virtual ValueTask GetAsync(int client, int key) => throw new NotSupportedException();
 
     /// <inheritdoc/>
-    public abstract ValueTask LockAsync(int client);
+    public virtual ValueTask LockAsync(int client) => throw new NotSupportedException();
 
     /// <inheritdoc/>
-    public abstract ValueTask PassLockAsync(int client);
+    public virtual ValueTask PassLockAsync(int client) => throw new NotSupportedException();
 
     /// <inheritdoc/>
-    public abstract ValueTask PutPairAsync(int client, int one, int other, int value);
+    public virtual ValueTask PutPairAsync(int client, int one, int other, int value) => throw new NotSupportedException();
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()

@@ -16,18 +16,18 @@ public interface ILoadTarget : IAsyncDisposable
     /// <param name="key">The key's number.</param>
     /// <param name="value">The value's number.</param>
     /// <returns>Completes with the answer.</returns>
-    ValueTask PutAsync(int client, int key, int value);
+    ValueTask PutAsync(int client, int key, int value) => throw new NotSupportedException($"{Name}: no puts");
 
     /// <summary>Reads a value that is there, linearizably.</summary>
     /// <param name="client">Which client.</param>
     /// <param name="key">The key's number.</param>
     /// <returns>Completes with the answer.</returns>
-    ValueTask GetAsync(int client, int key);
+    ValueTask GetAsync(int client, int key) => throw new NotSupportedException($"{Name}: no gets");
 
     /// <summary>Takes a lock that nobody else wants, with a lease, and gives it back.</summary>
     /// <param name="client">Which client: each has a lock of its own.</param>
     /// <returns>Completes with the second answer.</returns>
-    ValueTask LockAsync(int client);
+    ValueTask LockAsync(int client) => throw new NotSupportedException($"{Name}: no locks");
 
     /// <summary>Takes the one lock that all clients want, as soon as it is this one's turn, with a lease, and gives it back.</summary>
     /// <param name="client">Which client.</param>

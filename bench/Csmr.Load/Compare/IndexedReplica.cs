@@ -26,7 +26,7 @@ internal sealed class IndexedReplica : IBuilds
     {
         _assembly = Assembly.LoadFrom(assembly);
         _orders = orders;
-        _machine = new ReplicatedMachine(Find(First).Type, Find(First).Settings, new GroupId("orders"), language: null, this);
+        _machine = new ReplicatedMachine(Find(First), new GroupId("orders"), language: null, this);
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion);
         _machine.Apply(_machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1, raised)), replies: null);
         Submit(BuildSwitch.Pack(First, First));

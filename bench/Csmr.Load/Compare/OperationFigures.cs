@@ -39,7 +39,7 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
                   - {id: given, call: wallets.deposit}
                   - {call: jobs.enqueue, with: {queue: by-step, body: $in.amount} }
                 return: $given.result
-        expose: [api, teller, jobs]
+        expose: [api, bank, jobs]
         """;
 
     private long _aborted;

@@ -23,7 +23,7 @@ public static class BalancePlanner
         }
 
         var splits = new SplitRules(view, obstacles);
-        var step = repair ?? splits.SplitLarge() ?? (view.Settings.MovesReplicas ? replicas.EvenOut() : null);
+        var step = repair ?? splits.Gather() ?? splits.SplitLarge() ?? (view.Settings.MovesReplicas ? replicas.EvenOut() : null);
         if (step is null && view.Settings.SpreadsLeaders && IsCalm(view))
         {
             step = new LeaderRule(view).Spread() ?? (BalanceStep?)splits.SplitHot();

@@ -53,6 +53,9 @@ public sealed record GroupView(GroupPlan Plan, string? Leader, long Configuratio
     /// <summary>Null if its service has no spare groups, or its keys are not measured yet.</summary>
     public KeysView? Keys { get; init; }
 
+    /// <summary>Keys that belong to those of another group; null if it has none.</summary>
+    public PartedKeys? Parted { get; init; }
+
     public bool MayChange => Leader is not null && Trouble is null;
 }
 
@@ -83,7 +86,7 @@ public sealed record MemberView(ReplicaId Id, string Node, bool IsWitness = fals
 public sealed record KeysView(long Bytes, bool HasReceived, KeyPart? HalfOfBytes = null, KeyPart? HalfOfCalls = null);
 
 /// <summary>A range of keys that one move can take.</summary>
-/// <param name="Home">Their original group.</param>
+/// <param name="Home">The group in which they begin. The range is that of all its shards.</param>
 /// <param name="To">The end, not in the range; null for an open one.</param>
 /// <param name="Share">Its part of the group's bytes or calls, from 0 to 1.</param>
 public sealed record KeyPart(GroupId Home, string From, string? To, double Share);

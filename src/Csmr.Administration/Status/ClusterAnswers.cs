@@ -36,10 +36,10 @@ public record GroupSummary
     [Description("Its name."), JsonRequired]
     public string Group { get; init; } = "";
 
-    [Description("The service that the group belongs to.")]
+    [Description("The service that the group belongs to. For a shared group: the `group` of its services.")]
     public string Service { get; init; } = "";
 
-    [Description("The type of its state machine.")]
+    [Description("The type of its state machine. A shared group has several, with commas.")]
     public string Machine { get; init; } = "";
 
     [Description("The number of replicas that may fail while the group still serves.")]
@@ -59,7 +59,16 @@ public record GroupSummary
 
     [Description("For a service with `lanes`: the node that leads each lane; empty if none is known. `leader` leads the first lane.")]
     public IReadOnlyList<string>? LaneLeaders { get; init; }
+
+    [Description("For a shared group: one shard of each of its services.")]
+    public IReadOnlyList<ShardAnswer>? Shards { get; init; }
 }
+
+[Description("One partition of one service in a shared group.")]
+public sealed record ShardAnswer(
+    [property: Description("Its name.")] string Shard,
+    [property: Description("Its service.")] string Service,
+    [property: Description("The type of its state machine.")] string Machine);
 
 // Without an order, the serializer writes these members before the inherited ones.
 [Description("A group with its replicas.")]

@@ -59,7 +59,11 @@ public sealed record ComposedService(string Name, string Kind, IEnumerable<Compo
 
 public sealed record ComposedPart(string Service, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Share);
 
-public sealed record ReplicatedService(string Name, string Machine, bool IsInMemory, IEnumerable<string> Groups, bool? IsEntity = null);
+public sealed record ReplicatedService(string Name, string Machine, bool IsInMemory, IEnumerable<string> Groups, bool? IsEntity = null)
+{
+    /// <summary>Its shard in each of these groups; null if they are not shared. Steps and checkpoints name shards.</summary>
+    public IEnumerable<string>? Shards { get; init; }
+}
 
 public sealed record HistoryAnswer(
     int StepMs, long EndsAtMs, double?[] PerSecond, double?[] Failed, double?[] MedianMs, double?[] P99Ms, IEnumerable<string> Silent);
@@ -107,6 +111,9 @@ public sealed record DataStore(string Name, string Machine, bool? IsEntity, IEnu
 {
     /// <summary>The indexes of an entity; null if it has none.</summary>
     public IEnumerable<DataIndex>? Indexes { get; init; }
+
+    /// <summary><c>Groups</c> and <c>Homes</c> name shards. This is the group of each one that has another name; null for none.</summary>
+    public IReadOnlyDictionary<string, string>? SharedGroups { get; init; }
 }
 
 /// <summary>An index with the names of its two operations, and the arguments that choose entities.</summary>
@@ -128,6 +135,9 @@ public sealed record ServersAnswer(
 
     /// <summary>Null if none has reported.</summary>
     public IEnumerable<ListedProjection>? Projections { get; init; }
+
+    /// <summary>The names of further ones that have reported once; null if there is none. Their tables may still exist.</summary>
+    public IEnumerable<string>? FormerProjections { get; init; }
 }
 
 /// <summary><c>Problem</c> is null if there is none. It lacks the reason if the caller may not see keys.</summary>

@@ -12,7 +12,11 @@ public sealed record MessagesAnswer(
     string? Next);
 
 /// <summary>The numbers of a group's messages, or why the group has not told them.</summary>
-public sealed record GroupMessages(string Group, long? Waiting, long? Dead, string? Problem);
+public sealed record GroupMessages(string Group, long? Waiting, long? Dead, string? Problem)
+{
+    /// <summary>The services of a shared group; null for another one.</summary>
+    public IReadOnlyList<string>? Services { get; init; }
+}
 
 /// <summary>A message that has failed. <c>Service</c>, <c>Key</c> and <c>Number</c> name it at its sender.</summary>
 /// <param name="Method">Null for a job.</param>

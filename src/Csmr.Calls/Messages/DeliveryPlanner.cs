@@ -18,7 +18,10 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
 {
     private const long IsolationMs = 30_000;
 
-    private readonly Dictionary<GroupId, string> _services = plan.Groups.ToDictionary(static one => one.Id, static one => one.Service);
+    // Further ones wait for the next round of their target.
+    private const int OrderingKeysMax = 20_000;
+
+    private readonly Dictionary<GroupId, string> _services = plan.Shards.ToDictionary(static one => one.Id, static one => one.Service);
     private readonly ConcurrentDictionary<DeliveryTarget, bool> _busy = new();
     private readonly ConcurrentDictionary<RoutedKey, long> _isolatedAtMs = new();
     private readonly ConcurrentDictionary<DeliveryTarget, WorkWindow> _windows = new();
@@ -36,12 +39,11 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
 
         _retried.Expire(nowMs);
         var busy = _busy.Keys.ToHashSet();
-        var routed = outboxes.ListDue(nowMs).Select(due => (Due: due, To: Route(due)));
         var rounds = new List<DeliveryRound>();
-        foreach (var target in routed.GroupBy(one => FindTarget(one.To)).Where(target => !busy.Contains(target.Key)))
+        foreach (var (target, routed) in Gather(outboxes.ListDue(nowMs), busy))
         {
-            rounds.Add(new DeliveryRound(target.Key, WindowOf(target.Key).Size));
-            foreach (var (due, to) in target.GroupBy(static one => one.To).SelectMany(static same => same))
+            rounds.Add(new DeliveryRound(target, WindowOf(target).Size));
+            foreach (var (due, to) in routed.GroupBy(static one => one.To).SelectMany(static same => same))
             {
                 rounds[^1].Add(due, to, _retried.NextLimit(due, nowMs));
             }
@@ -81,6 +83,34 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
     }
 
     public void End(DeliveryRound round) => _busy.TryRemove(round.Target, out _);
+
+    /// <summary>Sorts the due ordering keys by their targets. Outboxes on disk may have more of them than fit into the memory.</summary>
+    private OrderedDictionary<DeliveryTarget, List<(DueMessages Due, RoutedKey To)>> Gather(
+        IEnumerable<DueMessages> all, HashSet<DeliveryTarget> busy)
+    {
+        var byTarget = new OrderedDictionary<DeliveryTarget, List<(DueMessages Due, RoutedKey To)>>();
+        foreach (var due in all)
+        {
+            var to = Route(due);
+            var target = FindTarget(to);
+            if (busy.Contains(target))
+            {
+                continue;
+            }
+
+            if (!byTarget.TryGetValue(target, out var routed))
+            {
+                byTarget.Add(target, routed = []);
+            }
+
+            if (routed.Count < OrderingKeysMax)
+            {
+                routed.Add((due, to));
+            }
+        }
+
+        return byTarget;
+    }
 
     /// <summary>Returns whether the window has another size now. A slow server may time out before it tells of its steps.</summary>
     private bool Resize(WorkWindow window, List<BatchPart> batch, BatchEnd end)

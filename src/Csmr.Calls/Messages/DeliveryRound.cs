@@ -20,7 +20,7 @@ internal sealed record BatchPart(DueMessages Due, RoutedKey To, long First)
 /// <summary>A receiving group. It has one batch at a time. Receivers whose last batch has failed are isolated in a second target.</summary>
 internal readonly record struct DeliveryTarget(GroupId Group, bool IsIsolated);
 
-/// <summary>The batches with all messages that were due for one target.</summary>
+/// <summary>The batches with the messages that were due for one target.</summary>
 /// <param name="callsMax">The most calls of methods in a batch.</param>
 internal sealed class DeliveryRound(DeliveryTarget target, int callsMax)
 {

@@ -36,7 +36,7 @@ internal static class EarlierBuild
         }
 
         var pairs = (
-            from next in plan.Groups.Select(static planned => planned.Machine).OfType<EntityType>().Distinct()
+            from next in plan.Shards.Select(static planned => planned.Machine).OfType<EntityType>().Distinct()
             join one in earlier on next.Definition.Name equals one.Definition.Name
             select (Next: next, Earlier: one)).ToArray();
         if (pairs.Length == 0)
@@ -65,11 +65,11 @@ internal static class EarlierBuild
     }
 
     private static bool IsCalledByWorkflows(Plan plan, EntityType entity) =>
-        plan.Groups.Any(group => group.Machine == entity && plan.IsCalledByWorkflows(group.Service));
+        plan.Shards.Any(group => group.Machine == entity && plan.IsCalledByWorkflows(group.Service));
 
     private static string? FindRenamedClass(Plan plan, EntityType[] earlier)
     {
-        var planned = plan.Groups.Select(static group => group.Machine).OfType<EntityType>().Distinct().ToList();
+        var planned = plan.Shards.Select(static group => group.Machine).OfType<EntityType>().Distinct().ToList();
         var names = planned.Select(static one => one.Code.Written.Assembly).Distinct().SelectMany(MachineAssemblies.ListEntities)
             .Select(EntityType.GetName);
         var earlierNames = Array.ConvertAll(earlier, static one => one.Definition.Name);

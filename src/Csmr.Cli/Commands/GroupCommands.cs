@@ -103,7 +103,8 @@ internal static class GroupCommands
             var target = TypedArguments.NormaliseName(result.GetRequiredValue(into));
             var body = new Dictionary<string, string?>(StringComparer.Ordinal) { ["into"] = target, ["from"] = result.GetValue(from), ["to"] = result.GetValue(to) }
                 .Where(static member => member.Value is not null).ToDictionary(StringComparer.Ordinal);
-            var loss = $"This moves all keys of {home} into {target} at {gateway}. No checkpoint of {home} can be restored until they are back.";
+            var loss = $"This moves all keys of {home} into {target} at {gateway}. No checkpoint of {home} can be restored until they are "
+                + "back. With 'movesTo' they never come back, and restores work again with 'movedTo'.";
             return result.GetValue(from) is null or "" && result.GetValue(to) is null && target != home
                 ? confirmation.RunAsync(result, loss, MoveAsync, cancellation)
                 : MoveAsync();
@@ -163,12 +164,21 @@ internal static class GroupCommands
         foreach (var group in all.Groups)
         {
             screen.Print($"{group.Group}  {string.Join("  ", group.Replicas.Select(Brief))}{DescribeLanes(group, "  ")}");
+            PrintShards(screen, group);
             if (group.Lost == true)
             {
                 screen.Print($"{group.Group}: {group.Trouble}");
             }
 
             PrintCalls(screen, group);
+        }
+    }
+
+    private static void PrintShards(Screen screen, GroupAnswer group)
+    {
+        if (group.Shards is { } shards)
+        {
+            screen.Print($"{group.Group}: has the shards {string.Join(", ", shards.Select(static one => one.Shard))}");
         }
     }
 
@@ -202,6 +212,7 @@ internal static class GroupCommands
     private static void PrintReplicas(Screen screen, GroupAnswer group)
     {
         screen.Print($"{group.Group}: {group.Machine}, configuration {group.Configuration}{DescribeLanes(group, ", ")}");
+        PrintShards(screen, group);
         if (group.Trouble is { Length: > 0 } trouble)
         {
             screen.Print($"cannot serve calls: {trouble}");

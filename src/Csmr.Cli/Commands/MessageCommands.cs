@@ -127,7 +127,7 @@ internal static class MessageCommands
                 return answer.Tell(screen);
             }
 
-            string[] services = [.. page.Groups.Select(static one => one.Group.Split('.')[0]).Distinct()];
+            string[] services = [.. page.Groups.SelectMany(static one => one.Services ?? [one.Group.Split('.')[0]]).Distinct()];
             if (!services.Contains(chosen.Service))
             {
                 screen.Tell($"csmr: '{chosen.Service}' is no service of entities: {Suggestion.Among(chosen.Service, "there are", services)}");

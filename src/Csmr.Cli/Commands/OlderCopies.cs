@@ -68,6 +68,8 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
                 _lines.Add($"the table of projection {projection.Name}: {reason}");
             }
         }
+
+        _lines.AddRange((all?.FormerProjections ?? []).Select(static name => $"the table of projection {name}: no program runs it"));
     }
 
     private static string Name(IReadOnlyCollection<string> first, long count) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Csmr.Administration;
 using Csmr.Composition.Plans;
 using Csmr.Machines;
 using Csmr.Replication.Machine;
@@ -28,6 +29,7 @@ internal static class StoredEntities
         {
             var saved = CheckpointFile.ReadHead(checkpoint).Groups;
             var (skipped, refusal) = SkippedServices.Find(plan, [.. saved.Select(static group => (group.Service, group.Machine))]);
+            refusal ??= FindEmptyHeir(plan, checkpoint, saved, skipped);
             if (refusal is not null)
             {
                 screen.Tell($"csmr: a restore would be refused: {refusal}");
@@ -41,7 +43,7 @@ internal static class StoredEntities
 
             foreach (var (group, part) in CheckpointFile.Read(checkpoint).Where(one => !skipped.Contains(one.Group.Service)))
             {
-                var target = plan.Groups.FirstOrDefault(one => one.Service == group.Service);
+                var target = plan.Shards.FirstOrDefault(one => one.Service == group.Service);
                 var machine = target?.Machine;
                 if (machine?.Definition.Name != group.Machine && lost.Add(group.Service))
                 {
@@ -77,5 +79,24 @@ internal static class StoredEntities
 
         screen.Tell($"{checkpoint}: this build can read {seen - unreadable} of {seen} entities");
         return told.Count + lost.Count == 0 ? ExitCode.Good : ExitCode.Bad;
+    }
+
+    private static string? FindEmptyHeir(Plan plan, string checkpoint, IReadOnlyList<CheckpointGroup> saved, IReadOnlyList<string> skipped)
+    {
+        var leftOut = saved.Where(group => skipped.Contains(group.Service)).Select(static group => (group.Service, group.Machine));
+        var heirs = new EmptyHeirs(plan, leftOut, saved.Select(static group => group.Service));
+        foreach (var (group, part) in CheckpointFile.Read(checkpoint).TakeWhile(_ => heirs.IsOpen))
+        {
+            if (group.IsItemized)
+            {
+                heirs.NoteItems(group.Service, StateCut.ReadItems(part));
+            }
+            else
+            {
+                heirs.NoteSnapshot(group.Service, group.MachineVersion, part.Span);
+            }
+        }
+
+        return heirs.Refusal;
     }
 }

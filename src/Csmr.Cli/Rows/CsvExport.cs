@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Csmr.Administration.Status;
+using Csmr.UserCode.Rows;
 using CsvHelper;
 
 namespace Csmr.Cli.Rows;
@@ -88,6 +89,7 @@ internal static class CsvExport
     {
         var members = new OrderedDictionary<string, bool>(StringComparer.Ordinal);
         var own = new SortedSet<string>(StringComparer.Ordinal);
+        var described = new List<string>();
         foreach (var row in Read(lines))
         {
             own.UnionWith(row.EnumerateObject().Skip(2).Select(static member => member.Name));
@@ -105,7 +107,15 @@ internal static class CsvExport
             {
                 members.TryAdd(member.Name, true);
             }
+
+            if (row.TryGetProperty("class", out var text))
+            {
+                described.AddRange(CheckpointRows.ListMembers(text.ToString()) ?? []);
+            }
         }
+
+        // A member that all entities lack gets a column too. So an import can tell it from a column that somebody has deleted.
+        described.ForEach(name => members.TryAdd(name, true));
 
         // Without a row, only the key is known to be a column.
         return (own.Contains("migration") || lines.Length == 0 ? [.. members.Keys] : null, [.. own]);
@@ -129,7 +139,7 @@ internal static class CsvExport
     }
 
     private static void WriteKey(CsvWriter csv, string key) =>
-        WriteText(csv, key, isQuoted: key == RowFormat.KeyColumn || RowMaker.IsDoubtful(key));
+        WriteText(csv, key, isQuoted: key == RowFormat.KeyColumn || RowMaker.IsDoubtful(key) || CsvImport.MayBeTotal(key));
 
     // Nothing says the type of a store's value, so a text that looks like JSON keeps its quotes.
     private static void WriteAnyValue(CsvWriter csv, JsonElement value)

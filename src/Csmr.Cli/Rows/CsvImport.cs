@@ -44,13 +44,13 @@ internal sealed class CsvImport
         _key = Array.IndexOf(_names, RowNames.Find(keyName, _names) ?? Array.Find(_names, name => RowNames.AreAlike(name, keyName)));
         _ttl = columns.IsStore ? Array.FindIndex(_names, static name => RowNames.AreAlike(name, TtlColumn)) : -1;
         var ofEntities = columns.IsStore ? [] : _names;
-        _migration = Array.IndexOf(ofEntities, MigrationColumn);
-        _notes = Array.IndexOf(ofEntities, NotesColumn);
-        _class = Array.IndexOf(ofEntities, ClassColumn);
+        _migration = FindOwn(MigrationColumn);
+        _notes = FindOwn(NotesColumn);
+        _class = FindOwn(ClassColumn);
         columns.IsDescribed = _class >= 0 && !columns.IsSkipped(ClassColumn);
-        _missing = Array.IndexOf(ofEntities, MissingColumn);
-        _texts = Array.IndexOf(ofEntities, TextsColumn);
-        _nulls = Array.IndexOf(ofEntities, NullsColumn);
+        _missing = FindOwn(MissingColumn);
+        _texts = FindOwn(TextsColumn);
+        _nulls = FindOwn(NullsColumn);
         _isExport = _migration >= 0
             || (columns.IsStore && file.HasByteOrderMark && _names is [KeyColumn, ValueColumn] or [KeyColumn, ValueColumn, TtlColumn]);
         int[] others =
@@ -64,6 +64,8 @@ internal sealed class CsvImport
         {
             throw new RowFileException($"{file.Path}:{_header.Line}: two columns are named '{twice}'. Delete one");
         }
+
+        int FindOwn(string column) => Array.FindIndex(ofEntities, name => name.Equals(column, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has points.</summary>
@@ -80,12 +82,17 @@ internal sealed class CsvImport
             yield return last;
         }
 
-        if (last is { Problem: null, Migration: null, Whole: null, Key.IsExact: false } && _options.Keys != ImportOptions.ExactKeys
-            && RowNames.Simplify(last.Key.Text.TrimEnd(':')) is "TOTAL" or "TOTALS" or "GRANDTOTAL" or "SUM" or "SUMME")
+        // An export with a description has such a key in quotes. A spreadsheet sums its column of migrations too.
+        if (last is { Problem: null, Whole: null, Key.IsExact: false } && (last.Migration is null || _class >= 0)
+            && _options.Keys != ImportOptions.ExactKeys && MayBeTotal(last.Key.Text))
         {
             throw new CellPlace(_file.Path, last.Line, last.Key).Ask("may begin a line with totals. Delete this line, or say --keys exact");
         }
     }
+
+    /// <summary>Whether a key may be the label of a line with totals.</summary>
+    public static bool MayBeTotal(string key) =>
+        RowNames.Simplify(key.TrimEnd(':')) is "TOTAL" or "TOTALS" or "GRANDTOTAL" or "SUM" or "SUMME";
 
     private static int CountTexts(CsvRecord record) => record.Cells.Count(static cell => !cell.IsBlank);
 

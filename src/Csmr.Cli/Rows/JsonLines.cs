@@ -103,6 +103,11 @@ internal static class JsonLines
                 return new NamedRow(number) { Problem = problem };
             }
 
+            if (FindBadMigration(row, columns) is { } bad)
+            {
+                return new NamedRow(number) { Problem = $"{RowNames.Shorten(bad)} in 'migration' is no integer such as 1234." };
+            }
+
             var key = new NamedValue(name, ValueForm.Text, row.GetProperty(name).ToString(), IsExact: false);
             return name == RowFormat.KeyColumn && IsWrapped(row, columns)
                 ? ReadWrapped(number, row, key, columns.IsStore)
@@ -131,6 +136,15 @@ internal static class JsonLines
             : RowNames.Find(keyName, [.. row.EnumerateObject().Select(static one => one.Name)]);
     }
 
+    // Otherwise the line would count as one with its members beside the key, and 'value' would get the blame.
+    private static string? FindBadMigration(JsonElement row, ClassColumns columns) =>
+        !columns.IsStore && !columns.Own.Contains(RowFormat.ValueColumn) && !columns.IsSkipped(RowFormat.ValueColumn)
+        && row.TryGetProperty(RowFormat.ValueColumn, out _) && row.TryGetProperty("migration", out var migration) && !IsCount(migration)
+            ? migration.GetRawText()
+            : null;
+
+    private static bool IsCount(JsonElement value) => value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out _);
+
     // A class may have a member 'value' of its own.
     private static bool IsWrapped(JsonElement row, ClassColumns columns) => row.TryGetProperty(RowFormat.ValueColumn, out var value)
         && (value.ValueKind == JsonValueKind.Object || !columns.Own.Contains(RowFormat.ValueColumn))
@@ -139,8 +153,7 @@ internal static class JsonLines
     private static bool IsOfExport(JsonElement row, JsonProperty member) => member.NameEquals(RowFormat.KeyColumn)
         || member.NameEquals(RowFormat.ValueColumn)
         || ((member.NameEquals("notes") || member.NameEquals("class")) && row.TryGetProperty("migration", out _))
-        || ((member.NameEquals("migration") || member.NameEquals(RowFormat.TtlColumn))
-            && member.Value.ValueKind == JsonValueKind.Number && member.Value.TryGetInt32(out _));
+        || ((member.NameEquals("migration") || member.NameEquals(RowFormat.TtlColumn)) && IsCount(member.Value));
 
     private static NamedRow ReadWrapped(long number, JsonElement row, NamedValue key, bool isStore)
     {

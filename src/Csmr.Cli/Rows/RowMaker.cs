@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Csmr.Administration.Status;
 using Csmr.Machines.Rows;
+using Csmr.UserCode.Rows;
 using static Csmr.Cli.Rows.RowFormat;
 
 namespace Csmr.Cli.Rows;
@@ -25,6 +26,9 @@ internal sealed partial class RowMaker
     private readonly IEnumerable<NamedRow> _rows;
     private readonly DecimalMark _mark;
     private readonly CellValues _values;
+
+    // The first row of an export in CSV that lacks members. All its rows have the same columns.
+    private (long Line, string[] Members)? _lacking;
 
     /// <summary>Reads the header, if the file has one. The columns are null for a store.</summary>
     /// <exception cref="RowFileException">The header does not fit.</exception>
@@ -61,6 +65,10 @@ internal sealed partial class RowMaker
         }
 
         _mark.Settle();
+        if (_lacking is var (line, lacked))
+        {
+            RequireNone(line, DropNewer(lacked));
+        }
     }
 
     /// <summary>Lists the rows. Call <see cref="Check"/> first.</summary>
@@ -237,10 +245,30 @@ internal sealed partial class RowMaker
     {
         var given = values.Select(one => _columns.FindName(one.Name)).ToHashSet();
         var reset = _columns.Own.Where(name => _columns.IsSkipped(name) || (!row.IsComplete && !given.Contains(name))).ToArray();
+        if (_options.IsCsv && _columns.IsDescribed && row.Migration is not null)
+        {
+            _lacking ??= (row.Line, reset);
+        }
+        else
+        {
+            RequireNone(row.Line, reset);
+        }
+    }
+
+    // An export cannot have the members that the class has got since. Its description may stand in any row.
+    private string[] DropNewer(string[] lacked)
+    {
+        var described = Classes.ConvertAll(CheckpointRows.ListMembers);
+        return described is [] ? lacked
+            : Array.FindAll(lacked, name => _columns.IsSkipped(name) || described.Exists(members => members?.Contains(name) != false));
+    }
+
+    private void RequireNone(long line, string[] reset)
+    {
         if (reset.Length > 0)
         {
             throw new RowFileException(
-                $"{_file.Path}:{row.Line}: --replace would reset these members to their initializers, because the row does not give them: "
+                $"{_file.Path}:{line}: --replace would reset these members to their initializers, because the row does not give them: "
                 + $"{string.Join(", ", reset)}. Add them, or say --reset-missing");
         }
     }

@@ -8,6 +8,9 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     // The queue takes 4,096 bytes.
     private const int ReasonCharsMax = 1024;
 
+    // One call of the queue makes at most so many dead jobs ready.
+    private const int RedrivenAtOnce = 100_000;
+
     Task<EnqueuedJob> IJobQueue.EnqueueAsync<T>(string queue, T body, string? id, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
         ((IJobQueue)this).SubmitAsync(
             queue, body, new JobOptions { Id = Omitted.Require(id), DelaySeconds = delaySeconds }, options, cancellationToken);
@@ -127,8 +130,7 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == "queue.full")
         {
-            var part = await caller.InvokeAsync("redrive-all", ServiceCaller.ForPart(options, 2), cancellationToken, ("queue", queue), ("limit", int.MaxValue)).ConfigureAwait(false);
-            return part.Result.GetInt64();
+            return await RedriveInPartsAsync(queue, options, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -264,6 +266,22 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         {
             Format = format,
         };
+
+    private async Task<long> RedriveInPartsAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var count = 0L;
+        for (var part = 2; ; part++)
+        {
+            var answer = await caller.InvokeAsync(
+                "redrive-all", ServiceCaller.ForPart(options, part), cancellationToken, ("queue", queue), ("limit", int.MaxValue))
+                .ConfigureAwait(false);
+            count += answer.Result.GetInt64();
+            if (answer.Result.GetInt64() != RedrivenAtOnce)
+            {
+                return count;
+            }
+        }
+    }
 
     private async Task ReleaseLateAsync(string queue, TakenJob? job)
     {

@@ -26,6 +26,11 @@ internal sealed class CompilationContext(FindingList findings)
     /// <summary>The groups of all services. They are known before any step is compiled.</summary>
     public IReadOnlyList<GroupPlan> Groups { get; set; } = [];
 
+    public IEnumerable<ShardPlan> Shards => Groups.Where(static group => !group.IsRetired).SelectMany(static group => group.Shards);
+
+    /// <summary>Finds the group of a shard. It is set before any service is offered.</summary>
+    public Func<GroupId, GroupId> FindFirstGroup { get; set; } = static shard => shard;
+
     /// <summary>Builds a composition. The builder sets it once.</summary>
     public Func<CompositionNode, CompiledService> Build { get; set; } = static _ => throw new InvalidOperationException("No builder is set.");
 
@@ -68,12 +73,12 @@ internal sealed class CompilationContext(FindingList findings)
         known.Add(keys);
     }
 
-    /// <summary>See <see cref="GroupPlan.Keys"/>.</summary>
+    /// <summary>See <see cref="ShardPlan.Keys"/>.</summary>
     public IReadOnlyList<string> GetKeys(GroupId group) => [.. _keys.GetValueOrDefault(group) ?? []];
 
     /// <summary>Whether a step may call a state machine of a user.</summary>
     public bool IsOfUser(StepPlan step) =>
-        Groups.Any(group => !group.Machine.Definition.IsPartOfPlatform && step.Router.Groups.Contains(group.Id));
+        Shards.Any(group => !group.Machine.Definition.IsPartOfPlatform && step.Router.Groups.Contains(group.Id));
 
     public bool IsUsed(string service) => _used.Contains(service);
 

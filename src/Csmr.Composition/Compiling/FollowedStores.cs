@@ -14,8 +14,9 @@ internal static class FollowedStores
     private const int GroupsMax = 256;
 
     /// <summary>Finds the groups of each listed store, and the exposed operations that read it.</summary>
-    public static FollowedStore[] Compile(ManifestFile root, CompilationContext context, IReadOnlyList<GroupPlan> groups, IReadOnlyList<OperationPlan> exposed)
+    public static FollowedStore[] Compile(ManifestFile root, CompilationContext context, IReadOnlyList<OperationPlan> exposed)
     {
+        var groups = context.Shards.ToArray();
         var readOperations = root.Changes.Count == 0 ? [] : groups.ToDictionary(static group => group.Id, FindReadOperation);
         var followed = new List<FollowedStore>();
         foreach (var name in root.Changes.DistinctBy(static name => name.Value))
@@ -29,7 +30,8 @@ internal static class FollowedStores
             var own = FindGroups(read);
             var services = groups.Where(group => own.Contains(group.Id)).Select(static group => group.Service).ToHashSet();
             var all = new StoreGroups(own,
-                [.. groups.Where(one => one.IsSpare && services.Contains(one.Service)).Select(static one => one.Id)]);
+                [.. groups.Where(one => one.IsSpare && services.Contains(one.Service)).Select(static one => one.Id)],
+                context.FindFirstGroup);
             OperationPlan[] readers = [.. exposed.Where(operation => !own.Except(FindGroups(operation)).Any())];
             var (flaw, remedy) = read is null
                 ? ("has no unchanged operation that reads the keys of a store, such as 'get' of the machine kv",
@@ -75,5 +77,5 @@ internal static class FollowedStores
 
     private static bool IsNamedAsItsStep(OperationPlan operation) => operation.Name == operation.Steps[0].Operation.Name;
 
-    private static string? FindReadOperation(GroupPlan group) => (PlanChecks.TryCreateMachine(group) as IFollowableStore)?.ReadOperation;
+    private static string? FindReadOperation(ShardPlan group) => (PlanChecks.TryCreateMachine(group) as IFollowableStore)?.ReadOperation;
 }

@@ -29,7 +29,7 @@ public static class ManifestCompiler
         var root = loader.Files[0];
         var context = new CompilationContext(findings) { MayLackNames = loader.IsPartial };
         var (groups, nodes, operations) = Compose(loader, context);
-        var followed = findings.HasError ? [] : FollowedStores.Compile(root, context, groups, operations);
+        var followed = findings.HasError ? [] : FollowedStores.Compile(root, context, operations);
         if (findings.HasError)
         {
             return new CompilationResult(null, findings.Sorted(source.Path));
@@ -40,8 +40,7 @@ public static class ManifestCompiler
             Name = root.Name!.Value,
             Version = root.Version,
             Nodes = nodes,
-            Groups = [.. groups.Select(group =>
-                group with { Keys = context.GetKeys(group.Id), IsFollowed = followed.Any(store => store.All.Holders.Contains(group.Id)) })],
+            Groups = [.. groups.Select(group => group with { Shards = [.. group.Shards.Select(Complete)] })],
             Followed = followed,
             Compositions = ShapeReader.Read(loader.Files),
             Exposed = [.. root.Expose.Select(static name => name.Value)],
@@ -51,6 +50,7 @@ public static class ManifestCompiler
         plan = WorkflowCompiler.Apply(plan, loader.Files, context);
         plan = MessageRoutes.Apply(plan, loader.Files, context);
         plan = UpkeepCompiler.Apply(plan, loader.Files, findings);
+        PlanChecks.CheckStores(plan, loader.Files, findings);
         if (findings.HasError)
         {
             return new CompilationResult(null, findings.Sorted(source.Path));
@@ -62,6 +62,13 @@ public static class ManifestCompiler
         PlanChecks.WarnOfWholeStates(plan, loader.Files, findings);
         PlanChecks.WarnOfIdleThreads(plan, loader.Files, findings);
         return new CompilationResult(plan, findings.Sorted(source.Path));
+
+        ShardPlan Complete(ShardPlan shard) =>
+            shard with
+            {
+                Keys = context.GetKeys(shard.Id),
+                IsFollowed = followed.Any(store => store.All.Shards.Any(one => one.Service.SequenceEqual(shard.Service))),
+            };
     }
 
     /// <summary>Compiles the loaded files to groups and operations.</summary>

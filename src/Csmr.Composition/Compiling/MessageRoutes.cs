@@ -11,7 +11,7 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
     private readonly Dictionary<(string Service, string Machine), Router> _routes = [];
 
     // A service that nothing uses may be there to take moved keys, so it counts only if its machine has no other one.
-    private readonly ILookup<string, string> _candidates = plan.Groups.DistinctBy(static group => group.Service)
+    private readonly ILookup<string, string> _candidates = plan.Shards.DistinctBy(static group => group.Service)
         .Where(CanReceive)
         .GroupBy(static group => group.Definition.Name)
         .SelectMany(same => same.Where(group => context.IsUsed(group.Service) || !same.Any(other => context.IsUsed(other.Service))))
@@ -23,13 +23,13 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
         var routes = new MessageRoutes(plan, context);
         foreach (var service in files.SelectMany(static file => file.Services))
         {
-            routes.Add(service, plan.Groups.First(group => group.Service == service.Name.Value).Machine.Definition);
+            routes.Add(service, plan.Shards.First(group => group.Service == service.Name.Value).Machine.Definition);
         }
 
         return plan with { Receivers = routes._routes };
     }
 
-    private static bool CanReceive(GroupPlan group) =>
+    private static bool CanReceive(ShardPlan group) =>
         group.Machine.Definition is { IsEntity: true } or { Name: Receiver.Queue } || WorkflowCompiler.IsWorkflow(group);
 
     private void Add(ServiceNode sender, MachineDefinition definition)
@@ -104,8 +104,8 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
             return ($"'{name}' has no single place for each key", "name a service in 'sendsTo' that is partitioned only by its key");
         }
 
-        var joined = plan.Groups.Where(group => group.Service == sender || router.Groups.Contains(group.Id)).ToList();
-        if (!joined.TrueForAll(joined[0].ForgetsWith))
+        var joined = plan.GroupsOf(plan.Shards.Where(shard => shard.Service == sender || router.Groups.Contains(shard.Id)));
+        if (!Array.TrueForAll(joined, joined[0].ForgetsWith))
         {
             return ($"its groups and those of '{name}' lose their data at different times", "give both 'durability: fsync'");
         }
@@ -118,9 +118,9 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
     private IEnumerable<Router> ListRouters(string service) => context.Built(service)!.Operations
         .Where(static operation => SingleStepPlans.IsPlain(operation) && operation.Steps[0].Operation.KeyParameters.Count == 1)
         .Select(static operation => operation.Steps[0].Router)
-        .Where(router => router.Keys is [] or [0] && CanReceive(plan.Group(router.Groups[0])!));
+        .Where(router => router.Keys is [] or [0] && CanReceive(plan.Shard(router.Groups[0])!));
 
-    private string GetMachine(Router router) => plan.Group(router.Groups[0])!.Definition.Name;
+    private string GetMachine(Router router) => plan.Shard(router.Groups[0])!.Definition.Name;
 
     private void WarnOfHiddenQueue(Located<string> sender, string machine, string service)
     {

@@ -10,8 +10,9 @@ internal static class PartitionFunctions
     /// <summary>Creates a function. Its partitions are numbered in the order of the manifest, with the default last.</summary>
     /// <param name="node">The partitioning in the manifest.</param>
     /// <param name="findings">Receives the findings.</param>
+    /// <param name="separator">Ends the text of a key that a hash takes; null for the whole key.</param>
     /// <returns>The function; null if there is an error.</returns>
-    public static PartitionFunction? Make(PartitionNode node, FindingList findings)
+    public static PartitionFunction? Make(PartitionNode node, FindingList findings, string? separator = null)
     {
         if (node.Ranges is not null)
         {
@@ -23,7 +24,7 @@ internal static class PartitionFunctions
             return Prefixes(node, node.Prefixes, findings);
         }
 
-        return node.Hash is null ? null : Hash(node.Hash, findings);
+        return node.Hash is null ? null : Hash(node.Hash, separator, findings);
     }
 
     /// <summary>Returns the number of partitions.</summary>
@@ -144,11 +145,11 @@ internal static class PartitionFunctions
         }
     }
 
-    private static HashPartitions? Hash(HashNode hash, FindingList findings)
+    private static HashPartitions? Hash(HashNode hash, string? separator, FindingList findings)
     {
         if (hash.Groups <= hash.Buckets.Value)
         {
-            return new HashPartitions(hash.Buckets.Value, hash.Groups);
+            return new HashPartitions(hash.Buckets.Value, hash.Groups, separator);
         }
 
         findings.Add(

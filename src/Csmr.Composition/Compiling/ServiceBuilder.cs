@@ -1,4 +1,3 @@
-using System.Globalization;
 using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
@@ -16,7 +15,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
     // The maximum of '--body-kib'.
     private const int RequestBytesMax = 16 << 20;
 
-    private readonly List<ServiceDraft> _drafts = [];
+    private readonly List<GivenService> _given = [];
     private readonly FindingList _findings = context.Findings;
 
     /// <summary>Adds the services of a file.</summary>
@@ -24,17 +23,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
     /// <param name="defaults">The defaults.</param>
     public void Take(ManifestFile file, DefaultsNode defaults)
     {
-        foreach (var node in file.Services)
-        {
-            var machine = Machine(node);
-            var shape = GroupSize.Of(node, defaults, _findings);
-            var function = node.Partitions is null ? null : PartitionFunctions.Make(node.Partitions, _findings);
-            _drafts.Add(new ServiceDraft(node, machine, shape, function)
-            {
-                Settings = machine is null ? null : Settings(node, machine.Definition),
-                Durability = node.Durability ?? defaults.Durability ?? Durability.Fsync,
-            });
-        }
+        _given.AddRange(file.Services.Select(node => new GivenService(node, Machine(node), defaults)));
     }
 
     /// <summary>Creates the groups and adds the services for use by compositions.</summary>
@@ -43,34 +32,48 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
     /// <returns>The groups, sorted by name.</returns>
     public IReadOnlyList<GroupPlan> Build(ManifestFile root, out IReadOnlyList<string> nodes)
     {
-        var placement = Placement.Of(root, _drafts.Select(static draft => draft.Shape.Replicas).DefaultIfEmpty(1).Max(), _findings);
+        var given = Array.ConvertAll(new GroupSharing(_findings).Apply(_given), ToDraft);
+        var drafts = given.SelectMany(draft => draft.Move(given)).ToArray();
+        var placement = Placement.Of(root, drafts.Select(static draft => draft.Shape.Replicas).DefaultIfEmpty(1).Max(), _findings);
         nodes = placement.Nodes;
-        foreach (var draft in _drafts)
+        var current = Array.FindAll(drafts, static draft => !draft.IsRetired);
+        var firstGroups = current.SelectMany(static draft => draft.Places).ToDictionary();
+        context.FindFirstGroup = shard => firstGroups[shard];
+        foreach (var draft in current)
         {
-            var mayListMore = draft.Groups.Count + draft.Spares.Count > 1 || root.Balance is { Settings.MovesReplicas: true };
+            var mayListMore = draft.Shards.Count + draft.Spares.Count > 1 || root.Balance is { Settings.MovesReplicas: true };
             placement.Check(draft.Node, draft.Shape, mayListMore);
             context.Add(Offer(draft));
         }
 
+        var byGroup = drafts.SelectMany(
+            static draft => draft.Places.Select((place, part) => (Draft: draft, place.Shard, place.Group, Part: part)))
+            .GroupBy(static one => one.Group)
+            .OrderBy(static group => group.Key.Name, StringComparer.Ordinal);
         var groups = new List<GroupPlan>();
-        var named = _drafts.SelectMany(static draft => draft.Groups.Concat(draft.Spares).Select((id, part) => (draft, id, part)));
-        foreach (var ((draft, id, part), position) in named.OrderBy(static entry => entry.id.Name, StringComparer.Ordinal).Select(static (entry, i) => (entry, i)))
+        foreach (var (position, group) in byGroup.Index())
         {
-            if (draft.Machine is null || draft.Settings is null)
+            ShardPlan[] shards =
+            [
+                .. group.Where(static one => one.Draft is { Machine: not null, Settings: not null })
+                    .OrderBy(static one => (one.Shard != one.Group, one.Shard.IsGuest))
+                    .ThenBy(static one => one.Shard.Name, StringComparer.Ordinal)
+                    .Select(static one => one.Draft.ToShard(one.Shard, one.Group, one.Part)),
+            ];
+            if (shards.Length == 0)
             {
                 continue;
             }
 
+            // The keys of a service that moves describe only its own groups.
+            var (draft, _, _, part) = group.MinBy(static one => (one.Draft.Node.MovesTo ?? one.Draft.Node.MovedTo) is not null);
             groups.Add(new GroupPlan
             {
-                Id = id,
-                Service = draft.Node.Name.Value,
-                Part = part,
-                IsSpare = part >= draft.Groups.Count,
+                Id = group.Key,
+                Shards = shards,
+                IsRetired = draft.IsRetired,
+                Separator = draft.Node.Separator?.Value,
                 AllowedNodes = draft.Node.Placement?.Value.Select(static node => node.Value).ToArray(),
-                Function = draft.Function,
-                Machine = draft.Machine,
-                Settings = draft.Settings,
                 Replicas = placement.Replicas(draft.Node, draft.Shape, draft.Node.Placement is null ? position : part),
                 F = draft.Shape.F,
                 Durability = draft.Durability,
@@ -80,6 +83,17 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         }
 
         return groups;
+    }
+
+    private ServiceDraft ToDraft(GivenService service)
+    {
+        var (node, machine, defaults) = service;
+        var function = node.Partitions is null ? null : PartitionFunctions.Make(node.Partitions, _findings, node.Separator?.Value);
+        return new ServiceDraft(node, machine, GroupSize.Of(node, defaults, _findings), function, service.Family.Value)
+        {
+            Settings = machine is null ? null : Settings(node, machine.Definition),
+            Durability = service.Durability,
+        };
     }
 
     private CompiledService Offer(ServiceDraft draft)
@@ -97,7 +111,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
 
         if (draft.Node.Partitions is null)
         {
-            foreach (var operation in Part(draft, draft.Groups[0]).Operations)
+            foreach (var operation in Part(draft, draft.Shards[0]).Operations)
             {
                 offered.Set(operation.Spread?.ToPlan(name) ?? operation);
             }
@@ -105,7 +119,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
             return offered;
         }
 
-        var parts = draft.Groups.Select(group => Part(draft, group)).ToArray();
+        var parts = draft.Shards.Select(group => Part(draft, group)).ToArray();
         new PartitionBuilder(context).Build(offered, draft.Node.Partitions, draft.Function!, parts);
         return offered;
     }
@@ -123,7 +137,9 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
 
             // Groups in memory lose their state at different times, so no atomic call can use them together.
             var maySpread = draft.Durability == Durability.Fsync;
-            part.Set(maySpread ? plan with { Spread = SpreadOperation.Of(plan, draft.Settings!, draft.Spares) } : plan);
+            part.Set(maySpread
+                ? plan with { Spread = SpreadOperation.Of(plan, draft.Settings!, draft.Spares, context.FindFirstGroup) }
+                : plan);
         }
 
         return part;
@@ -212,23 +228,4 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         ValueKind.Bool => "true or false",
         _ => "a text",
     };
-
-    /// <summary>A service before its groups are created.</summary>
-    private sealed record ServiceDraft(ServiceNode Node, IStateMachineType? Machine, GroupSize Shape, PartitionFunction? Function)
-    {
-        public MachineSettings? Settings { get; init; }
-
-        public Durability Durability { get; init; }
-
-        public IReadOnlyList<GroupId> Groups { get; } = Node.Partitions is null
-            ? [new GroupId(Node.Name.Value)]
-            : [.. Enumerable.Range(0, PartitionFunctions.Count(Node.Partitions))
-                .Select(part => new GroupId(string.Create(CultureInfo.InvariantCulture, $"{Node.Name.Value}.{part}")))];
-
-        public IReadOnlyList<GroupId> Spares { get; } =
-        [
-            .. Enumerable.Range(0, Node.Spares?.Value ?? 0)
-                .Select(spare => new GroupId(string.Create(CultureInfo.InvariantCulture, $"{Node.Name.Value}.spare{spare}"))),
-        ];
-    }
 }

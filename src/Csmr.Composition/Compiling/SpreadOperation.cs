@@ -7,10 +7,12 @@ namespace Csmr.Composition.Compiling;
 /// <summary>An operation on many keys of a store, such as <c>range</c>, with the groups that can have these keys.</summary>
 /// <param name="Plain">Its plan for a store of one group.</param>
 /// <param name="Router">Finds the original group of a key, which is the first argument.</param>
-/// <param name="Spares">The spare groups of the store.</param>
+/// <param name="Spares">The spare shards of the store.</param>
 /// <param name="ItemRefusals">For an operation on items, the refusals of one item.</param>
+/// <param name="FindGroup">Finds the group of a shard.</param>
 internal sealed record SpreadOperation(
-    OperationPlan Plain, Router Router, IReadOnlyList<GroupId> Spares, IReadOnlyList<StepRefusal> ItemRefusals)
+    OperationPlan Plain, Router Router, IReadOnlyList<GroupId> Spares, IReadOnlyList<StepRefusal> ItemRefusals,
+    Func<GroupId, GroupId> FindGroup)
 {
     /// <summary>The most groups of an atomic call.</summary>
     public const int GroupsMax = 64;
@@ -22,9 +24,10 @@ internal sealed record SpreadOperation(
     private SpreadRule Rule => Operation.Spread!;
 
     /// <summary>Returns the operation of a store with one original group; null if no store with several groups can offer it.</summary>
-    public static SpreadOperation? Of(OperationPlan plain, MachineSettings settings, IReadOnlyList<GroupId> spares) =>
+    public static SpreadOperation? Of(
+        OperationPlan plain, MachineSettings settings, IReadOnlyList<GroupId> spares, Func<GroupId, GroupId> findGroup) =>
         plain.Steps[0] is { Operation.Spread: { } rule } step
-            ? new(plain, step.Router, spares, rule.Kind == SpreadKind.Items ? StepRefusal.Of(rule.Other!, settings) : [])
+            ? new(plain, step.Router, spares, rule.Kind == SpreadKind.Items ? StepRefusal.Of(rule.Other!, settings) : [], findGroup)
             : null;
 
     /// <summary>Returns the operation of a partition; null unless each part offers the same one unchanged.</summary>
@@ -36,13 +39,14 @@ internal sealed record SpreadOperation(
             parts[0].Plain with { Name = plans[0]!.Name, NameSince = Replay.SpreadsOperations },
             new PartitionRouter(function, 0, [.. parts.Select(static part => part.Router)]),
             [.. parts.SelectMany(static part => part.Spares).Distinct()],
-            parts.Select(static part => part.ItemRefusals).Aggregate(StepRefusal.Combine));
+            parts.Select(static part => part.ItemRefusals).Aggregate(StepRefusal.Combine),
+            parts[0].FindGroup);
     }
 
     /// <summary>Makes the plan; null if the store has too many groups.</summary>
     public OperationPlan? ToPlan(string service)
     {
-        var store = new StoreGroups(Sort(Router.Groups), Sort(Spares));
+        var store = new StoreGroups(Sort(Router.Groups), Sort(Spares), FindGroup);
         if (store.Holders.Count is 1 or > GroupsMax)
         {
             return store.Holders.Count == 1 ? Plain with { Spread = this } : null;
@@ -78,7 +82,8 @@ internal sealed record SpreadOperation(
     /// <inheritdoc cref="OperationPlan.WithoutSpares"/>
     public OperationPlan LeaveOut(OperationPlan whole, Func<GroupId, bool> isLeftOut)
     {
-        if (whole.Steps is not [{ Store: not null } first, ..] || Spares.Where(isLeftOut).ToArray() is not { Length: > 0 } leftOut)
+        if (whole.Steps is not [{ Store: not null } first, ..]
+            || Spares.Where(spare => isLeftOut(FindGroup(spare))).ToArray() is not { Length: > 0 } leftOut)
         {
             return whole;
         }
@@ -182,7 +187,7 @@ internal sealed record SpreadOperation(
             bool mayBeRefused = true)
         {
             var first = All.Count;
-            All.AddRange(Store.Holders.Select(group => new StepPlan
+            All.AddRange(Store.Shards.Select(group => new StepPlan
             {
                 Id = round.Length == 0 ? group.Name : $"{round}.{group}",
                 Service = Service,

@@ -25,7 +25,7 @@ internal static class StateReads
     private static IEnumerable<OperationPlan> List(OperationPlan read, IReadOnlyList<OperationPlan> exposed, CompilationContext context)
     {
         if (!SingleStepPlans.IsPlain(read) || read.Name != read.Steps[0].Operation.Name
-            || context.Groups.FirstOrDefault(one => read.Steps[0].Router.Groups.Contains(one.Id)) is not { Definition.IsEntity: true } group
+            || context.Shards.FirstOrDefault(one => read.Steps[0].Router.Groups.Contains(one.Id)) is not { Definition.IsEntity: true } group
             || read.Name != $"read-{group.Definition.Name}")
         {
             yield break;

@@ -19,18 +19,34 @@ internal static class UpkeepCompiler
                 "move them to the root file");
         }
 
-        foreach (var service in files.SelectMany(static file => file.Services).Where(static service => service.Spares?.Value > 0))
+        foreach (var service in files.SelectMany(static file => file.Services))
         {
-            var groups = plan.Groups.Where(group => group.Service == service.Name.Value);
-            var obstacles = groups.Select(group => MoveObstacles.FindDifference(group, group) ?? MoveObstacles.FindTie(plan, group));
-            if (obstacles.OfType<string>().FirstOrDefault() is { } obstacle)
-            {
-                findings.Add(FindingCodes.BadSpares, service.Spares!.Position, obstacle, "or remove 'spares'");
-            }
+            CheckMoves(plan, service, findings);
         }
 
         var root = files[0];
         return plan with { Verify = root.Verify?.Value, Balance = root.Balance is null ? null : Compile(root.Balance, plan, findings) };
+    }
+
+    /// <summary>Checks that the keys of a service can move, if it has a spare or a guest shard.</summary>
+    private static void CheckMoves(Plan plan, ServiceNode service, FindingList findings)
+    {
+        var shards = plan.ListShards(service.Name.Value);
+        var obstacles = shards.Select(shard =>
+            MoveObstacles.FindDifference(plan, shard, plan.Group(shard.Group)!) ?? MoveObstacles.FindTie(plan, shard));
+        if (!Array.Exists(shards, static shard => shard.IsSpare) || obstacles.OfType<string>().FirstOrDefault() is not { } obstacle)
+        {
+            return;
+        }
+
+        if (service.MovesTo is { } move)
+        {
+            findings.Add(FindingCodes.BadSharing, move.Position, obstacle, "or remove 'movesTo'");
+        }
+        else
+        {
+            findings.Add(FindingCodes.BadSpares, service.Spares?.Position ?? service.Name.Position, obstacle, "or remove 'spares'");
+        }
     }
 
     private static BalanceSettings Compile(BalanceNode balance, Plan plan, FindingList findings)

@@ -10,16 +10,16 @@ namespace Csmr.Composition.Compiling;
 /// <summary>Makes the <see cref="WorkflowPlan"/> of a manifest that has workflows.</summary>
 internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, ServiceNode node)
 {
-    private readonly GroupPlan[] _groups = [.. plan.Groups.Where(group => group.Service == node.Name.Value)];
+    private readonly ShardPlan[] _groups = [.. plan.Shards.Where(group => group.Service == node.Name.Value)];
 
     private MachineDefinition Machine => _groups[0].Definition;
 
-    public static bool IsWorkflow(GroupPlan group) => group.Machine.Definition is { Name: Receiver.Workflow, IsPartOfPlatform: true };
+    public static bool IsWorkflow(ShardPlan group) => group.Machine.Definition is { Name: Receiver.Workflow, IsPartOfPlatform: true };
 
     public static Plan Apply(Plan plan, IReadOnlyList<ManifestFile> files, CompilationContext context)
     {
         var services = files.SelectMany(static file => file.Services)
-            .ToLookup(service => IsWorkflow(plan.Groups.First(group => group.Service == service.Name.Value)));
+            .ToLookup(service => IsWorkflow(plan.Shards.First(group => group.Service == service.Name.Value)));
         foreach (var other in services[false].Where(static service => service.Calls.Count > 0))
         {
             Report(context, other.Calls[0], $"service '{other.Name.Value}' has no workflows", "remove 'calls'");
@@ -102,7 +102,7 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
 
     // A generated interface knows the machine of its entity, and not its service.
     private string[] ListOtherNames(OperationPlan operation) => SingleStepPlans.IsPlain(operation) || operation.IsSpread
-        ? [operation.Name, $"{plan.Group(operation.Steps[0].Router.Groups[0])!.Definition.Name}.{operation.Name}"]
+        ? [operation.Name, $"{plan.Shard(operation.Steps[0].Router.Groups[0])!.Definition.Name}.{operation.Name}"]
         : [operation.Name];
 
     // An entry is a service, or one of its operations.
@@ -133,7 +133,7 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
         : operation.Steps.Any(static step => step.Operation.CannotBeTakenBack)
             || (operation.IsSpread && operation.Steps[^1].Operation.Spread?.Kind == SpreadKind.Deletion)
             ? ("it cannot be rolled back", "call it in an activity")
-        : !operation.Steps.SelectMany(static step => step.Router.Groups).All(id => _groups.All(plan.Group(id)!.ForgetsWith))
+        : !operation.Steps.SelectMany(static step => step.Router.Groups).All(id => plan.GroupsOf(_groups).All(plan.GroupOf(id).ForgetsWith))
             ? ("its groups and those of the workflows lose their data at different times", "give both 'durability: fsync'")
         : null;
 

@@ -13,7 +13,7 @@ public sealed class PlanText(Plan plan)
 {
     private const string Legend = "A node in brackets has a witness: it votes, but neither leads nor executes.";
 
-    private readonly Dictionary<GroupId, GroupPlan> _groups = plan.Groups.ToDictionary(static group => group.Id);
+    private readonly Dictionary<GroupId, GroupPlan> _groups = GroupPlan.MapShards(plan.Groups);
 
     /// <summary>Describes the whole plan.</summary>
     /// <returns>The text.</returns>
@@ -26,7 +26,7 @@ public sealed class PlanText(Plan plan)
         text.Append('\n');
         Line(text, 0, "groups");
         var width = plan.Groups.Max(static group => group.Id.Name.Length);
-        var machines = plan.Groups.Max(static group => group.Machine.Definition.Name.Length);
+        var machines = plan.Groups.Max(static group => group.MachineNames.Length);
         foreach (var group in plan.Groups)
         {
             var durability = group.Durability == Durability.Fsync ? "" : "   in memory only";
@@ -35,7 +35,7 @@ public sealed class PlanText(Plan plan)
             Line(
                 text,
                 1,
-                $"{group.Id.Name.PadRight(width)}   {group.Machine.Definition.Name.PadRight(machines)}   f = {group.F}   {Nodes(group)}"
+                $"{group.Id.Name.PadRight(width)}   {group.MachineNames.PadRight(machines)}   f = {group.F}   {Nodes(group)}"
                 + $"{durability}{threads}{lanes}");
         }
 
@@ -105,7 +105,8 @@ public sealed class PlanText(Plan plan)
             Phase(text, operation.Steps[call.PlanSteps[i]], i, isFirst);
         }
 
-        Set(text, $"R(x, a) in {Count(call.Destinations.Count, "group")}", PlanModel.R(plan, operation, arguments));
+        var groups = call.Destinations.DistinctBy(shard => _groups[shard].Id).Count();
+        Set(text, $"R(x, a) in {Count(groups, "group")}", PlanModel.R(plan, operation, arguments));
         return text.ToString();
     }
 
@@ -116,7 +117,7 @@ public sealed class PlanText(Plan plan)
             .Select((expression, i) => (parameter: step.Operation.Parameters[i].Name, expression))
             .Where(static pair => pair.expression is not ConstantExpression { Constant.IsNull: true })
             .Select(pair => $"{pair.parameter}: {ExpressionText.Of(pair.expression, operation)}");
-        var machine = _groups[step.Router.Groups[0]].Machine.Definition.Name;
+        var machine = plan.Shard(step.Router.Groups[0])!.Definition.Name;
         Line(
             text,
             1,
@@ -148,13 +149,13 @@ public sealed class PlanText(Plan plan)
 
         if (group is not null)
         {
-            Line(text, 2, $"in {group.Value.Name}: {Nodes(_groups[group.Value])}");
+            Line(text, 2, $"in {_groups[group.Value].Id}: {Nodes(_groups[group.Value])}");
             return;
         }
 
         foreach (var (id, keys) in Targets(step, operation, step.Router))
         {
-            Line(text, 2, $"in {id.Name}: {Nodes(_groups[id])}{(keys.Length > 0 ? $"   where {keys}" : "")}");
+            Line(text, 2, $"in {_groups[id].Id}: {Nodes(_groups[id])}{(keys.Length > 0 ? $"   where {keys}" : "")}");
         }
     }
 

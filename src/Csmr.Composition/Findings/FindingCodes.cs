@@ -90,6 +90,7 @@ public static class FindingCodes
     public static readonly FindingCode TooManyLanes = Error("CSMR1312", "A service has more lanes than replicas that can lead");
     public static readonly FindingCode NoReceiver = Error("CSMR1313", "The messages of a service have no receiver, or several");
     public static readonly FindingCode BadWorkflows = Error("CSMR1314", "Workflows cannot work as the manifest says");
+    public static readonly FindingCode BadSharing = Error("CSMR1315", "Services cannot share a group as the manifest says");
 
     // ---- Warnings ----
     public static readonly FindingCode UnusedService = Warning("CSMR2001", "A service is not used");

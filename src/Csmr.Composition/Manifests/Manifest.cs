@@ -65,9 +65,15 @@ public sealed record BalanceNode(
 /// <param name="OnRefusal">The effect of a refusal on the other steps of an atomic operation.</param>
 public sealed record DefaultsNode(Located<int>? F, Durability? Durability, Consistency? Consistency, UndoRule? OnRefusal)
 {
+    /// <summary>The group of the services with entities that name none.</summary>
+    public Located<string>? Group { get; init; }
+
     /// <summary>Fills missing defaults from others.</summary>
     public DefaultsNode Over(DefaultsNode others) =>
-        new(F ?? others.F, Durability ?? others.Durability, Consistency ?? others.Consistency, OnRefusal ?? others.OnRefusal);
+        new(F ?? others.F, Durability ?? others.Durability, Consistency ?? others.Consistency, OnRefusal ?? others.OnRefusal)
+        {
+            Group = Group ?? others.Group,
+        };
 }
 
 /// <summary>A service: a replicated state machine in one group, or in several with partitions.</summary>
@@ -90,6 +96,18 @@ public sealed record ServiceNode
     public IReadOnlyList<YamlEntry> Settings { get; init; } = [];
 
     public PartitionNode? Partitions { get; init; }
+
+    /// <summary>Services with the same value share their groups. Null for the default.</summary>
+    public Located<string>? Group { get; init; }
+
+    /// <summary>The shared group that the service is about to move to. Its keys still begin in its own groups.</summary>
+    public Located<string>? MovesTo { get; init; }
+
+    /// <summary>The shared group that the service has moved to. Its own groups still run, with the answers for retries.</summary>
+    public Located<string>? MovedTo { get; init; }
+
+    /// <summary>The text of a key before the first separator is its partition key.</summary>
+    public Located<string>? Separator { get; init; }
 
     /// <summary>The number of further groups that begin empty. The balancer moves keys into them.</summary>
     public Located<int>? Spares { get; init; }

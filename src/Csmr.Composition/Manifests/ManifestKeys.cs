@@ -22,13 +22,13 @@ public static class ManifestKeys
         "balance", ["replicas", "leaders", "deadMinutes", "splitMib", "hotCalls", "hotMinutes", "drain", "zones"]);
 
     public static readonly MapKeys Metadata = new("metadata", ["name", "version"]);
-    public static readonly MapKeys Defaults = new("defaults", ["f", "durability", "consistency", "onRefusal"]);
+    public static readonly MapKeys Defaults = new("defaults", ["f", "durability", "group", "consistency", "onRefusal"]);
 
     public static readonly MapKeys Service = new(
         "service",
         [
             "machine", "f", "replicas", "witnesses", "placement", "durability", "settings", "partitions", "spares", "threads", "lanes",
-            "sendsTo", "calls",
+            "group", "separator", "movesTo", "movedTo", "sendsTo", "calls",
         ]);
 
     public static readonly MapKeys Placement = new("placement", ["nodes"]);

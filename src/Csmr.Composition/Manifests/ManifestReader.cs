@@ -116,7 +116,10 @@ internal sealed class ManifestReader
         defaults?.Integer("f", 0, FMax),
         defaults?.Choice("durability", Durabilities)?.Value,
         defaults?.Choice("consistency", Consistencies)?.Value,
-        defaults?.Choice("onRefusal", OperationReader.UndoRules)?.Value);
+        defaults?.Choice("onRefusal", OperationReader.UndoRules)?.Value)
+    {
+        Group = defaults?.Name("group"),
+    };
 
     private static IReadOnlyList<Located<string>> Expose(MapReader root, bool isRoot)
     {
@@ -160,6 +163,10 @@ internal sealed class ManifestReader
             Placement = OpenFilled(service, "placement", ManifestKeys.Placement) is { } placement ? Nodes(placement, "nodes") : null,
             Durability = service.Choice("durability", Durabilities)?.Value,
             Settings = service.Map("settings")?.Entries ?? [],
+            Group = service.Name("group"),
+            Separator = service.Text("separator"),
+            MovesTo = service.Name("movesTo"),
+            MovedTo = service.Name("movedTo"),
             Spares = service.Integer("spares", 0, SparesMax),
             Threads = service.Integer("threads", 1, ThreadsMax),
             SendsTo = service.NameList("sendsTo") ?? [],

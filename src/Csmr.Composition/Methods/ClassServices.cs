@@ -31,7 +31,7 @@ internal sealed class ClassServices(CompilationContext context, IReadOnlyList<Op
 
     /// <summary>Lists the machines to which the used operations may send in the name of a service's entities.</summary>
     public IEnumerable<string> ListReceivers(string service) =>
-        from own in context.Groups
+        from own in context.Shards
         where own.Service == service
         join receiver in _receivers on own.Id equals receiver.Sender
         select receiver.Machine;
@@ -149,6 +149,6 @@ internal sealed class ClassServices(CompilationContext context, IReadOnlyList<Op
     }
 
     private string[] ListServices(string machine) =>
-        [.. context.Groups.Where(group => group.Definition is { IsEntity: true } its && its.Name == machine)
+        [.. context.Shards.Where(group => group.Definition is { IsEntity: true } its && its.Name == machine)
             .Select(static group => group.Service).Distinct()];
 }

@@ -24,7 +24,7 @@ internal sealed class MethodPlan(MethodDefinition method, IReadOnlyList<StepPlan
         StepPlan[] steps = [.. _taken.Select(Take), Run(), .. IsRead ? [] : _taken.Select(Store)];
         return SingleStepPlans.Offer(service, _offered, steps) with
         {
-            IsMethod = true,
+            MethodSteps = steps,
             OnRefusal = UndoRule.Undo,
             Return = [new FieldExpression(Running, 0, _offered.Fields[0].Type)],
         };

@@ -38,7 +38,7 @@ public static class PlanModel
     // All groups are combined at once, which is faster than one by one: a service may have thousands.
     private static ReplicationSet Union(Plan plan, IEnumerable<(StepPlan Step, GroupId Group)> reached)
     {
-        var groups = plan.Groups.ToDictionary(static group => group.Id);
+        var groups = GroupPlan.MapShards(plan.Groups);
         return new ReplicationSet(reached
             .Select(static pair => (pair.Group, Operation: pair.Step.Operation.Name))
             .Distinct()
@@ -48,7 +48,7 @@ public static class PlanModel
     private static IEnumerable<(Operation Operation, Argument Argument, Replica Replica)> Triples(GroupPlan group)
     {
         var executing = group.Replicas.Where(static replica => !replica.IsWitness).Select(replica => new Replica(group.Id, replica.Id, replica.Node)).ToArray();
-        return group.Definition.Operations.SelectMany(operation =>
-            executing.Select(replica => (new Operation(group.Id.Name, operation.Name), Argument.Any, replica)));
+        return group.Shards.SelectMany(shard => shard.Definition.Operations.SelectMany(operation =>
+            executing.Select(replica => (new Operation(shard.Id.Name, operation.Name), Argument.Any, replica))));
     }
 }

@@ -6,9 +6,16 @@ namespace Csmr.Composition.Plans;
 /// <summary>Tells why keys cannot be moved.</summary>
 public static class MoveObstacles
 {
-    /// <summary>Tells why a group cannot hold the keys of another one; null if it can.</summary>
-    public static string? FindDifference(GroupPlan home, GroupPlan into)
+    /// <summary>Tells why a group cannot hold the keys of a shard; null if it can.</summary>
+    public static string? FindDifference(Plan plan, ShardPlan home, GroupPlan group)
     {
+        var first = plan.Group(home.Group)!;
+        var into = group.IsShared || first.IsShared ? group.Shards.FirstOrDefault(one => one.Service == home.Service) : group.Shards[0];
+        if (into is null)
+        {
+            return $"group '{group.Id}' is no group of the service '{home.Service}'. To get more groups, raise its 'spares'";
+        }
+
         var machine = home.Machine.Definition;
         if (PlanChecks.TryCreateMachine(home) is not IDivisibleStateMachine)
         {
@@ -26,14 +33,14 @@ public static class MoveObstacles
                 + "keys can be moved between groups with equal settings";
         }
 
-        return home.Durability == Durability.Fsync && into.Durability == Durability.Fsync
+        return first.Durability == Durability.Fsync && group.Durability == Durability.Fsync
             ? null
             : "groups with durability memory forget what they have, and where it went: no keys are moved from or to them";
     }
 
-    /// <summary>Tells why the keys of a group must stay in it; null if they may leave.</summary>
+    /// <summary>Tells why the keys of a shard must stay in its group; null if they may leave.</summary>
     /// <param name="into">The group that would get them; null for a group of their own store.</param>
-    public static string? FindTie(Plan plan, GroupPlan home, GroupId? into = null)
+    public static string? FindTie(Plan plan, ShardPlan home, GroupId? into = null)
     {
         foreach (var store in plan.Followed.Where(store => store.Groups.Contains(home.Id)))
         {

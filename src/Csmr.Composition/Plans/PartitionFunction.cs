@@ -21,6 +21,10 @@ public abstract class PartitionFunction
     /// <returns>The text.</returns>
     public virtual string DescribeExactly(int partition) => Describe(partition);
 
+    /// <summary>Returns the text of a key before its first separator; the whole key if it has none.</summary>
+    public static ReadOnlySpan<char> GetPartitionKey(string key, string? separator) =>
+        separator is not null && key.IndexOf(separator, StringComparison.Ordinal) is >= 0 and var end ? key.AsSpan(0, end) : key;
+
     /// <summary>Returns the text that represents a key argument.</summary>
     /// <param name="value">The argument: a text or an integer.</param>
     /// <returns>The text; empty for null.</returns>
@@ -123,7 +127,8 @@ public sealed class PrefixPartitions : PartitionFunction
 /// </summary>
 /// <param name="buckets">The number of virtual buckets.</param>
 /// <param name="partitions">The number of partitions, which is not larger.</param>
-public sealed class HashPartitions(int buckets, int partitions) : PartitionFunction
+/// <param name="separator">Not null if only the text before it is hashed. A key without it is hashed whole.</param>
+public sealed class HashPartitions(int buckets, int partitions, string? separator = null) : PartitionFunction
 {
     /// <inheritdoc/>
     public override int FindPartition(string key) => (int)((long)FindBucket(key) * partitions / buckets);
@@ -131,20 +136,21 @@ public sealed class HashPartitions(int buckets, int partitions) : PartitionFunct
     /// <summary>Returns the virtual bucket of a key.</summary>
     /// <param name="key">The key.</param>
     /// <returns>The bucket, starting at 0.</returns>
-    public int FindBucket(string key) => (int)(Hash(key) % (uint)buckets);
+    public int FindBucket(string key) => (int)(Hash(GetPartitionKey(key, separator)) % (uint)buckets);
 
     /// <inheritdoc/>
     public override string Describe(int partition)
     {
         var first = DivideUp((long)partition * buckets, partitions);
         var end = DivideUp((partition + 1L) * buckets, partitions);
-        return string.Create(CultureInfo.InvariantCulture, $"buckets {first}-{end - 1} of {buckets}");
+        return string.Create(CultureInfo.InvariantCulture, $"buckets {first}-{end - 1} of {buckets}")
+            + (separator is null ? "" : $" by the text before '{separator}'");
     }
 
     /// <summary>Computes the 32-bit FNV-1a hash of a key's UTF-8 text.</summary>
     /// <param name="key">The key.</param>
     /// <returns>The hash.</returns>
-    public static uint Hash(string key)
+    public static uint Hash(ReadOnlySpan<char> key)
     {
         Span<byte> stack = stackalloc byte[256];
         var bytesMax = Encoding.UTF8.GetMaxByteCount(key.Length);

@@ -42,6 +42,9 @@ public sealed record Plan
     /// <summary>The groups, sorted by name.</summary>
     public required IReadOnlyList<GroupPlan> Groups { get; init; }
 
+    /// <summary>The shards of all groups.</summary>
+    public IEnumerable<ShardPlan> Shards => Groups.Where(static group => !group.IsRetired).SelectMany(static group => group.Shards);
+
     /// <summary>The operations that clients can call, including removed ones, sorted by name and service.</summary>
     public required IReadOnlyList<OperationPlan> Operations { get; init; }
 
@@ -61,6 +64,12 @@ public sealed record Plan
     /// <summary>Whether the server has written the manifest, from the entities of a program.</summary>
     public bool IsOfClasses { get; init; }
 
+    /// <summary>SH3: the classes whose group neither a manifest nor the server's disk has named. Other servers may know better.</summary>
+    public IReadOnlyList<string> AssumedShards { get; init; } = [];
+
+    /// <summary>Whether the server has neither a manifest nor a stored group.</summary>
+    public bool AssumesAll { get; init; }
+
     /// <summary>Null if replicas are compared only on demand.</summary>
     public VerifySettings? Verify { get; init; }
 
@@ -74,7 +83,7 @@ public sealed record Plan
     public IReadOnlyList<string> Exposed { get; init; } = [];
 
     /// <summary>Returns the plan with only those operations whose groups have reached the necessary versions. The documentation shows this plan.</summary>
-    /// <param name="versionOf">Returns the version that a group's machine has reached (<see cref="MachineDefinition.VersionAt"/>).</param>
+    /// <param name="versionOf">Returns the version that a shard's machine has reached (<see cref="MachineDefinition.VersionAt"/>).</param>
     /// <returns>The plan.</returns>
     public Plan GetOffered(Func<GroupId, int> versionOf) =>
         this with { Operations = [.. Operations.Where(operation => operation.Versions.All(taken => versionOf(taken.Group) >= taken.Version))] };
@@ -93,114 +102,23 @@ public sealed record Plan
     /// <param name="id">Its name.</param>
     /// <returns>The group; null if it is unknown.</returns>
     public GroupPlan? Group(GroupId id) => Groups.FirstOrDefault(group => group.Id == id);
-}
 
-/// <summary>A replicated group: replicas of a state machine with a common log.</summary>
-public sealed record GroupPlan
-{
-    /// <summary>The remedy if <see cref="HasOtherKeys"/> is true.</summary>
-    public const string KeysStay = "Stored keys do not move when the manifest changes, so calls would not find them: restore the old partitions (docs/operate/manifest-changes.md explains how to repartition a service)";
+    /// <summary>Finds a shard; null if it is unknown.</summary>
+    public ShardPlan? Shard(GroupId id) => Shards.FirstOrDefault(shard => shard.Id == id);
 
-    /// <summary>The group's name.</summary>
-    public required GroupId Id { get; init; }
+    /// <summary>Lists the shards of a service, in the order of its partitions. The spare ones come last.</summary>
+    public ShardPlan[] ListShards(string service) => [.. Shards.Where(shard => shard.Service == service).OrderBy(static one => one.Part)];
 
-    /// <summary>Whether clients can follow its changes (<see cref="Plan.Followed"/>).</summary>
-    public bool IsFollowed { get; init; }
+    /// <summary>Finds the group in which a shard begins.</summary>
+    public GroupPlan GroupOf(GroupId shard) => Group(Shard(shard)!.Group)!;
 
-    /// <summary>The service that the group belongs to.</summary>
-    public required string Service { get; init; }
-
-    /// <summary>Its position among the service's partitions, starting at 0.</summary>
-    public int Part { get; init; }
-
-    /// <summary>Whether it has no keys of its own, and takes those that the balancer moves out of the service's other groups.</summary>
-    public bool IsSpare { get; init; }
-
-    /// <summary>The nodes on which the balancer may place its replicas; null for all.</summary>
-    public IReadOnlyList<string>? AllowedNodes { get; init; }
-
-    /// <summary>Assigns the service's keys to its partitions; null if the service has a single group.</summary>
-    public PartitionFunction? Function { get; init; }
-
-    /// <summary>The keys that calls look up in this group: a text for each partition function that leads to it; empty if the group is not a partition.</summary>
-    public IReadOnlyList<string> Keys { get; init; } = [];
-
-    /// <summary>The type of its state machine.</summary>
-    public required IStateMachineType Machine { get; init; }
-
-    /// <summary>The machine's definition.</summary>
-    public MachineDefinition Definition => Machine.Definition;
-
-    /// <summary>The id of the build of a user's machine in this process; null if the host keeps no builds of it.</summary>
-    public string? Build { get; init; }
-
-    /// <summary>The id of that build below <see cref="Replay.OwnLibraries"/>, which servers of earlier releases can load too.</summary>
-    public string? EarlierBuild
+    /// <summary>Lists the groups of some shards, sorted by name.</summary>
+    public GroupPlan[] GroupsOf(IEnumerable<ShardPlan> shards)
     {
-        get => field ?? Build;
-        init;
-    }
-
-    /// <summary>Why the check refuses that build; null if it is good or has run here. Only a group that has it may keep it.</summary>
-    public string? BuildRefusal { get; init; }
-
-    /// <summary>The level of the oldest release that can load that build.</summary>
-    public int BuildLevel { get; init; } = Replay.NamesBuilds;
-
-    /// <summary>A member of CSMR that the build uses, and that releases below <see cref="BuildLevel"/> lack.</summary>
-    public string? BuildLevelCause { get; init; }
-
-    /// <inheritdoc cref="Plan.IsCalledByWorkflows"/>
-    public bool IsCalledByWorkflows { get; init; }
-
-    public string? BuildAt(int level) => level < Replay.OwnLibraries ? EarlierBuild : Build;
-
-    /// <summary>The machine's settings.</summary>
-    public required MachineSettings Settings { get; init; }
-
-    /// <summary>The 2f + 1 replicas, in the order of their ids.</summary>
-    public required IReadOnlyList<ReplicaPlan> Replicas { get; init; }
-
-    /// <summary>The number of replicas that may fail while the group still serves.</summary>
-    public required int F { get; init; }
-
-    /// <summary>The durability of the group's writes.</summary>
-    public required Durability Durability { get; init; }
-
-    /// <summary>The number of threads that prepare the calls of a replica. The replicas of a group may differ in it.</summary>
-    public int Threads { get; init; } = 1;
-
-    /// <summary>The number of logs, each with its own leader, that are merged into the group's log. It never changes.</summary>
-    public int Lanes { get; init; } = 1;
-
-    /// <summary>
-    /// Whether calls look up other keys in a group than before. The stored keys stay in the old group, so calls would not find them. It is no problem if only a partition function was added or
-    /// removed.
-    /// </summary>
-    /// <param name="before">The old value of <see cref="Keys"/>.</param>
-    /// <param name="now">The new value.</param>
-    /// <returns>Whether the keys differ.</returns>
-    public static bool HasOtherKeys(IReadOnlyCollection<string> before, IReadOnlyCollection<string> now) => before.Except(now).Any() && now.Except(before).Any();
-
-    /// <summary>
-    /// Whether this group and another one lose their data at the same restarts, or never. The groups of atomic calls count each other's messages. If only one of them loses its data, it
-    /// restarts its count, and the other one waits for it forever.
-    /// </summary>
-    /// <param name="other">The other group.</param>
-    /// <returns>Whether they do.</returns>
-    public bool ForgetsWith(GroupPlan other)
-    {
-        ArgumentNullException.ThrowIfNull(other);
-        return Durability == other.Durability
-            && (Durability != Durability.Memory || Replicas.Select(static replica => replica.Node).ToHashSet(StringComparer.Ordinal).SetEquals(other.Replicas.Select(static replica => replica.Node)));
+        var ids = shards.Select(static shard => shard.Group).ToHashSet();
+        return [.. Groups.Where(group => ids.Contains(group.Id))];
     }
 }
-
-/// <summary>A replica of a group.</summary>
-/// <param name="Id">Its id in the group.</param>
-/// <param name="Node">The silo with its disk.</param>
-/// <param name="IsWitness">Whether it only votes and stores the log, without executing it.</param>
-public sealed record ReplicaPlan(ReplicaId Id, string Node, bool IsWitness);
 
 /// <summary>An operation that clients can call.</summary>
 public sealed record OperationPlan
@@ -295,8 +213,8 @@ public sealed record OperationPlan
         ? (this with { Steps = [.. Steps.Select(static step => step with { Checks = [] })] }).Expose()
         : this;
 
-    /// <summary>Whether its steps were made for a method in C#.</summary>
-    internal bool IsMethod { get; init; }
+    /// <summary>The steps that were made for a method in C#; null for other operations. A copy of the plan may have further ones.</summary>
+    internal IReadOnlyList<StepPlan>? MethodSteps { get; init; }
 
     /// <summary>Not null for an unchanged operation of a store that a partition can offer too.</summary>
     internal Compiling.SpreadOperation? Spread { get; init; }

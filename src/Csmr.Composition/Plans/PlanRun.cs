@@ -1,56 +1,10 @@
 using Csmr.Composition.Json;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Model;
 using Csmr.Composition.Programs;
 using Csmr.Machines;
 
 namespace Csmr.Composition.Plans;
-
-/// <summary>The state of a step.</summary>
-public enum StepState : byte
-{
-    /// <summary>The run has not reached it, or an earlier step ended the operation.</summary>
-    NotReached = 0,
-
-    /// <summary>Its condition was not true.</summary>
-    Skipped = 1,
-
-    /// <summary>It was sent and is not answered yet.</summary>
-    Sent = 2,
-
-    /// <summary>It was executed and answered.</summary>
-    Done = 3,
-
-    /// <summary>It was refused by its state machine, or by the run because of invalid arguments.</summary>
-    Refused = 4,
-
-    /// <summary>An internal error occurred.</summary>
-    Faulted = 5,
-
-    /// <summary>Done and rolled back, because another step was refused.</summary>
-    Undone = 6,
-}
-
-/// <summary>A step that must be executed.</summary>
-/// <param name="Index">Its position in the plan, which is a part of its request id.</param>
-/// <param name="Step">The step.</param>
-/// <param name="Location">The location of its key, and therefore its group.</param>
-/// <param name="Invocation">The operation of the state machine with its arguments.</param>
-public readonly record struct StepCall(int Index, StepPlan Step, KeyLocation Location, Invocation Invocation)
-{
-    /// <summary>The group of the step.</summary>
-    public GroupId Group => Location.Group;
-
-    /// <summary>A hash of the whole call, which is sent behind the invocation; null for none.</summary>
-    public ulong? Mark { get; init; }
-}
-
-/// <summary>The result of a step in a run.</summary>
-/// <param name="Step">The step's name.</param>
-/// <param name="State">Its state.</param>
-/// <param name="Group">Its group; null if it was not sent.</param>
-/// <param name="Outcome">Its answer; null if there is none.</param>
-/// <param name="EndedBy">If another step ended the operation before this one was reached, the name of that step.</param>
-public readonly record struct StepTrace(string Step, StepState State, GroupId? Group, Outcome? Outcome = null, string? EndedBy = null);
 
 /// <summary>
 /// An execution of a plan. There are two ways to use it. Either it returns the steps in the plan's order and receives their outcomes (<see cref="TryNext"/>,
@@ -74,6 +28,7 @@ public sealed class PlanRun : IEvaluationScope
     private int _next;
     private bool _isSent;
     private Outcome? _result;
+    private StepPlan? _failedMethod;
 
     /// <summary>Starts a run.</summary>
     /// <param name="plan">The operation, which must not be removed.</param>
@@ -94,8 +49,11 @@ public sealed class PlanRun : IEvaluationScope
     /// <summary>The call in the form that the groups run.</summary>
     public CompositeCall Call => _call ??= CompositeCall.Of(_plan, _arguments, _locations);
 
-    /// <summary>The call as if no key had ever been moved.</summary>
-    public CompositeCall CallOfOriginalGroups => Call.HasMovedKeys ? CompositeCall.Of(_plan, _arguments) : Call;
+    /// <summary>The call as one step; null if it has no such form.</summary>
+    public LocalMethod? Method => field ??= LocalMethod.Find(_plan, _arguments, this, _locations);
+
+    /// <summary>The call as if no key had ever been moved, and each shard were a group.</summary>
+    public CompositeCall CallOfOriginalGroups => Call.NamesShards ? CompositeCall.Of(_plan, _arguments) : Call;
 
     /// <summary>
     /// The call that tells this request from others. A later manifest may roll back the steps of an operation that kept them before: the request is the same, unless its steps require something.
@@ -248,6 +206,26 @@ public sealed class PlanRun : IEvaluationScope
         }
     }
 
+    /// <summary>Receives the outcome of <see cref="Method"/>, and ends the run. Each step gets the state that it would have had.</summary>
+    public void SettleMethod(Outcome outcome, GroupId group)
+    {
+        var running = Method!.Running;
+        for (var step = 0; step < _plan.Steps.Count; step++)
+        {
+            if (At(step).State == StepState.Skipped || (step > running && !outcome.IsDone))
+            {
+                continue;
+            }
+
+            var isUndone = !outcome.IsDone && _plan.Steps[step].Operation.Access == OperationAccess.Update;
+            var state = step == running ? StepEnd.Of(outcome).State : isUndone ? StepState.Undone : StepState.Done;
+            At(step) = new StepRecord { State = state, Group = group, Outcome = step == running ? outcome : null };
+        }
+
+        _failedMethod = outcome.IsDone ? null : _plan.Steps[running];
+        _result = outcome.IsDone ? new OutputFunction(_plan).Apply(this, null) : outcome;
+    }
+
     /// <summary>Whether every step of <see cref="Call"/> has ended.</summary>
     public bool IsOver => Run.IsOver;
 
@@ -258,7 +236,7 @@ public sealed class PlanRun : IEvaluationScope
 
     /// <summary>The step whose refusal or fault is the answer; null if the run has another one.</summary>
     public StepPlan? Ending => _isPlain ? _first.Outcome is { IsDone: false } ? _plan.Steps[0] : null
-        : _run?.FindEnding() is { } step ? _plan.Steps[Call.PlanSteps[step]] : null;
+        : _run?.FindEnding() is { } step ? _plan.Steps[Call.PlanSteps[step]] : _failedMethod;
 
     /// <summary>Returns the answer: f(D) over the outcomes, or the refusal or fault that ended the run.</summary>
     /// <returns>The outcome, with one field for each of the plan's fields.</returns>

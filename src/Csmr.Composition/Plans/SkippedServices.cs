@@ -13,9 +13,10 @@ public sealed record SkippedServices(IReadOnlyList<string> Names, string? Refusa
     /// <param name="saved">The service and the machine of each group of the checkpoint.</param>
     public static SkippedServices Find(Plan plan, IReadOnlyList<(string Service, string Machine)> saved)
     {
-        var gone = saved.Where(one => plan.Groups.All(group => group.Service != one.Service))
+        var gone = saved.Where(one => plan.Shards.All(group => group.Service != one.Service))
             .Distinct().OrderBy(static one => one.Service, StringComparer.Ordinal).ToArray();
-        var added = plan.Groups.Where(group => group.Durability != Durability.Memory && saved.All(one => one.Service != group.Service));
+        var added = plan.Groups.Where(static group => group.Durability != Durability.Memory).SelectMany(static group => group.Shards)
+            .Where(shard => saved.All(one => one.Service != shard.Service));
         var renames =
             from former in gone
             from later in added
@@ -37,6 +38,6 @@ public sealed record SkippedServices(IReadOnlyList<string> Names, string? Refusa
         $"skipped '{service}', because the manifest has no such service. The checkpoint keeps its data";
 
     // A class gives its name to its machine, and often to its service too.
-    private static bool MayBeRenamedClass(string machine, GroupPlan later) =>
+    private static bool MayBeRenamedClass(string machine, ShardPlan later) =>
         later.Definition.IsEntity && machine is not ("queue" or "workflow");
 }

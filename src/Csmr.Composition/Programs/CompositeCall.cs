@@ -19,7 +19,10 @@ public sealed class CompositeCall
     public IReadOnlyList<int> PlanSteps { get; }
 
     /// <summary>Whether a step uses a moved key.</summary>
-    public bool HasMovedKeys => Program.Steps.Any(static step => step.Location is not null);
+    public bool HasMovedKeys => Program.Steps.Any(static step => step.Location is { Epoch: > 0 });
+
+    /// <summary>Whether a step uses a moved key, or a shard of a shared group.</summary>
+    public bool NamesShards => Program.Steps.Any(static step => step.Location is not null);
 
     /// <summary>Whether its steps have the marks of <see cref="LongResults"/>.</summary>
     internal bool IsMarked { get; private init; }
@@ -120,7 +123,7 @@ public sealed class CompositeCall
             Store = step.Store,
             TellsAnswer = step.TellsAnswer,
             PassesStates = step.Operation.PassesStates,
-            Location = location.Epoch > 0 ? location : null,
+            Location = location.NamesShard && step.Store is null ? location : null,
             NamesItsState = (step.Operation.KeyParameters.Count > 0 ? keys.Select(key => arguments[key]) : arguments).All(IsConstant),
         };
         return (program, location.Group);

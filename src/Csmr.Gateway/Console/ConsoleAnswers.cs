@@ -40,12 +40,15 @@ internal static class ConsoleAnswers
         MulticastCall.DestinationsMax,
         plan.Compositions.Select(static shape =>
             new ComposedService(shape.Name, shape.Kind, shape.Parts.Select(static part => new ComposedPart(part.Service, part.Share)))),
-        plan.Groups.GroupBy(static group => group.Service, StringComparer.Ordinal).Select(static service => new ReplicatedService(
+        plan.Shards.GroupBy(static shard => shard.Service, StringComparer.Ordinal).Select(service => new ReplicatedService(
             service.Key,
-            service.First().Machine.Definition.Name,
-            service.First().Durability == Durability.Memory,
-            service.Select(static group => group.Id.Name),
-            service.First().Definition.IsEntity ? true : null)));
+            service.First().Definition.Name,
+            plan.Group(service.First().Group)!.Durability == Durability.Memory,
+            service.Select(static shard => shard.Group.Name),
+            service.First().Definition.IsEntity ? true : null)
+        {
+            Shards = service.Any(static shard => shard.Id != shard.Group) ? service.Select(static shard => shard.Id.Name) : null,
+        }));
 
     public static HistoryAnswer History(CallFigures calls)
     {
@@ -68,9 +71,11 @@ internal static class ConsoleAnswers
             job.EndedAtMs ?? 0, job.Kind, CheckpointAnswers.Text(job.State),
             showsNames ? job.Checkpoint : null, showsNames ? job.Keys : null)));
 
-    public static MovesAnswer Moves(IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved, bool showsBorders) => new(
+    /// <summary>The shards of a group move together, so a range has the name of their group, and is listed once.</summary>
+    public static MovesAnswer Moves(Plan plan, IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved, bool showsBorders) => new(
         sets.Select(static set => new MovableGroups(set.Groups.Select(static id => id.Name), set.Homes.Select(static id => id.Name))),
-        moved.Select(keys => ClusterAnswers.Of(keys, showsBorders) with { Moves = null }));
+        moved.Select(keys => keys with { Home = plan.Shard(new GroupId(keys.Home))?.Group.Name ?? keys.Home, Moves = 0 }).Distinct()
+            .Select(keys => ClusterAnswers.Of(keys, showsBorders) with { Moves = null }));
 
     public static WaitersAnswer Waiters(IReadOnlyList<WaitingClient> waiters) =>
         new(waiters.Count, waiters.Take(WaitersMax).Select(static waiter => new Waiter(waiter.Owner, waiter.WaitedMs)));
@@ -90,6 +95,7 @@ internal static class ConsoleAnswers
         Messages = FindMessageTrouble(reports),
         Workflows = WorkflowReport.Join(reports.SelectMany(static one => one.Workflows)),
         Projections = ListProjections(reports, showsNames),
+        FormerProjections = ListFormerProjections(reports),
     };
 
     public static LengthsAnswer Lengths(IReadOnlyList<QueueLength> lengths) =>
@@ -154,6 +160,13 @@ internal static class ConsoleAnswers
         .DistinctBy(static dead => dead.Group, StringComparer.Ordinal)
         .ToDictionary(static dead => dead.Group, static dead => dead.Count, StringComparer.Ordinal);
 
+    private static string[]? ListFormerProjections(IReadOnlyList<SiloReport> reports)
+    {
+        var heard = reports.SelectMany(static one => one.Projections).Select(static one => one.Name);
+        var former = reports.SelectMany(static one => one.ProjectionNames).Except(heard).Order(StringComparer.Ordinal);
+        return former.ToArray() is [_, ..] names ? names : null;
+    }
+
     // The message of a database may quote a row.
     private static ListedProjection[]? ListProjections(IReadOnlyList<SiloReport> reports, bool showsNames)
     {
@@ -186,8 +199,8 @@ internal static class ConsoleAnswers
 
     private static OverviewGroup Describe(GroupPlan planned, DiagnosedGroup group) => new(
         planned.Id.Name,
-        planned.Service,
-        planned.Machine.Definition.Name,
+        planned.Family,
+        planned.MachineNames,
         group.Status.Leader,
         group.Problem switch
         {

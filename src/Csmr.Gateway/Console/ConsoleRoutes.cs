@@ -55,7 +55,7 @@ internal static class ConsoleRoutes
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Events(history.GetEvents(limit), jobs, context.MaySeeKeys()));
         });
         status.MapRead("/moves", async context => await JsonAnswer.WriteRecordAsync(
-            context, ConsoleAnswers.Moves(moves.Sets, await moves.ListMovedAsync(), context.MaySeeBorders())));
+            context, ConsoleAnswers.Moves(plan, moves.Sets, await moves.ListMovedAsync(), context.MaySeeBorders())));
     }
 
     private static int ReadNumber(HttpContext context, string name, int usual, int max) =>

@@ -11,19 +11,19 @@ internal static class ConsoleStores
     /// <param name="reads">The operations by which the caller may read; null if it may read all groups.</param>
     public static IEnumerable<DataStore> List(Plan plan, IReadOnlyList<OperationPlan>? reads)
     {
-        var services = plan.Groups.ToLookup(static group => group.Service, StringComparer.Ordinal);
+        var services = plan.Shards.ToLookup(static group => group.Service, StringComparer.Ordinal);
         var partitions = plan.Compositions.Where(static shape => shape.Kind == "partition")
             .ToDictionary(static shape => shape.Name, StringComparer.Ordinal);
         var readable = reads?.SelectMany(static read => read.Steps).SelectMany(static step => step.Router.Groups).ToHashSet();
         return partitions.Keys.Concat(services.Select(static service => service.Key))
             .Select(name => (Name: name, Groups: FindGroups(name)))
-            .Where(store => store.Groups?.DistinctBy(static group => group.Machine.Definition.Name).Count() == 1
+            .Where(store => store.Groups?.DistinctBy(static group => group.Definition.Name).Count() == 1
                 && (readable is null || Array.Exists(store.Groups, group => readable.Contains(group.Id))))
             .Select(static store => Describe(store.Name, store.Groups!))
             .OrderBy(static store => store.Name, StringComparer.Ordinal);
 
         // Null if a part is another kind of composition.
-        GroupPlan[]? FindGroups(string name)
+        ShardPlan[]? FindGroups(string name)
         {
             if (!partitions.TryGetValue(name, out var partition))
             {
@@ -35,14 +35,17 @@ internal static class ConsoleStores
         }
     }
 
-    private static DataStore Describe(string name, GroupPlan[] groups) => new(
+    private static DataStore Describe(string name, ShardPlan[] groups) => new(
         name,
-        groups[0].Machine.Definition.Name,
+        groups[0].Definition.Name,
         groups[0].Definition.IsEntity ? true : null,
         groups.Select(static group => group.Id.Name),
         groups.Where(static group => !group.IsSpare).Select(static group => group.Id.Name))
     {
         Indexes = groups[0].Definition.IsEntity && ListIndexes(groups[0].Definition).ToArray() is [_, ..] indexes ? indexes : null,
+        SharedGroups = Array.FindAll(groups, static shard => shard.Id != shard.Group) is [_, ..] shared
+            ? shared.ToDictionary(static shard => shard.Id.Name, static shard => shard.Group.Name)
+            : null,
     };
 
     // A method may have such a name too, but it has a key.

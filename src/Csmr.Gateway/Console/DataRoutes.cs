@@ -17,7 +17,8 @@ internal static class DataRoutes
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IServiceReader reader, IClusterHistory history, RestOptions options)
     {
         var data = routes.MapGroup("/v1/groups/{group}").RequireAdministration(AdministrationArea.Everything);
-        data.MapPost("/data/{operation}", context => MemberRoutes.ServeAsync(context, plan, group => AnswerAsync(context, plan, group, reader, options)));
+        data.MapPost("/data/{operation}", context =>
+            ServeShardAsync(context, plan, shard => AnswerAsync(context, plan, shard, reader, options)));
         data.MapRead("/waiters", context => MemberRoutes.ServeAsync(context, plan, async group =>
         {
             var waiters = await history.GetWaitersAsync(group, context.Request.Query["key"].ToString());
@@ -30,6 +31,15 @@ internal static class DataRoutes
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Workers(await history.GetWorkersAsync(group, queue)))))
             .RequirePrincipal();
     }
+
+    // A shared group has several machines, so the path names one of its shards.
+    private static Task ServeShardAsync(HttpContext context, Plan plan, Func<GroupId, Task> answer) =>
+        plan.Shard(new GroupId(RequestedNames.FromPath(context, "group"))) is { } shard
+            ? answer(shard.Id)
+            : MemberRoutes.ServeAsync(context, plan, group => ProblemWriter.WriteAsync(context, new Problem(
+                ProblemTypes.InvalidArgument,
+                $"Group '{group}' is shared. Name one of its shards: "
+                + $"{string.Join(", ", plan.Group(group)!.Shards.Select(static one => one.Id))}.")));
 
     // A caller that may count the jobs of a group's queues may also see their earlier numbers and their workers.
     private static Task ServeQueueAsync(HttpContext context, Plan plan, Func<GroupId, string, Task> answer)
@@ -63,7 +73,7 @@ internal static class DataRoutes
 
         var operation = RequestedNames.FromPath(context, "operation");
         GroupId? at = context.Request.Query["at"].ToString() is { Length: > 0 } holder ? new GroupId(RequestedNames.Of(holder)) : null;
-        if (at is { } other && FindFault(plan, plan.Group(group)!, other) is { } wrong)
+        if (at is { } other && FindFault(plan, plan.Shard(group)!, other) is { } wrong)
         {
             await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.InvalidArgument, wrong));
             return;
@@ -78,11 +88,13 @@ internal static class DataRoutes
     }
 
     /// <summary>Tells why a group cannot have keys of another one; null if it can.</summary>
-    private static string? FindFault(Plan plan, GroupPlan home, GroupId at)
+    private static string? FindFault(Plan plan, ShardPlan home, GroupId at)
     {
-        var machine = home.Machine.Definition.Name;
-        return plan.Group(at)?.Machine.Definition.Name is not { } other ? $"'at' is '{Problem.Shown(at.Name)}', but the composition has no such group."
-            : other != machine ? $"'at' names a group that has keys of '{home.Id}' after a move. '{home.Id}' is a {machine}, but '{at}' is a {other}."
+        var machine = home.Definition.Name;
+        return plan.Group(at) is not { } other ? $"'at' is '{Problem.Shown(at.Name)}', but the composition has no such group."
+            : other.Shards.All(shard => shard.Definition.Name != machine)
+                ? $"'at' names a group that has keys of '{home.Id}' after a move. '{home.Id}' is a {machine}, but '{at}' is a "
+                    + $"{other.MachineNames}."
             : home.Machine.Create(home.Settings) is not IDivisibleStateMachine ? $"The keys of a {machine} cannot be moved. Leave out 'at'."
             : null;
     }

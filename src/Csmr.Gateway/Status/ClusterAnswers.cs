@@ -58,8 +58,8 @@ internal static class ClusterAnswers
         where T : GroupSummary, new() => new()
         {
             Group = group.Id.Name,
-            Service = group.Service,
-            Machine = group.Machine.Definition.Name,
+            Service = group.Family,
+            Machine = group.MachineNames,
             F = status?.F ?? group.F,
             Durability = group.Durability == Durability.Fsync ? "fsync" : "memory",
             Promise = group.Durability == Durability.Fsync
@@ -68,7 +68,10 @@ internal static class ClusterAnswers
             Leader = status?.Leader,
             Serving = status is not null && status.IsServed(),
             LaneLeaders = group.Lanes > 1 ? status?.FindLaneLeaders(group.Lanes) : null,
+            Shards = group.IsShared ? [.. group.Shards.Select(Of)] : null,
         };
+
+    private static ShardAnswer Of(ShardPlan shard) => new(shard.Id.Name, shard.Service, shard.Definition.Name);
 
     private static PendingAnswer Of(PendingStatus pending) => new(
         pending.Count,

@@ -59,7 +59,7 @@ internal static class MessageRoutes
             return;
         }
 
-        var senders = plan.ListSenders().ToList();
+        var senders = plan.ListSenders().SelectMany(static group => group.Shards).ToList();
         var group = senders.Find(one => one.Service == body.Service && one.Part == (one.Function?.FindPartition(body.Key) ?? 0));
         var flaw = body.Key.Length == 0 ? "'key' is missing: give the key of the sender"
             : body.Number < 1 ? "'number' must be an integer above 0. Leave it out for all such messages of the sender"

@@ -12,7 +12,16 @@ internal static class MoveRoutes
 {
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IKeyMoves moves) => routes.MapGroup("/v1/groups/{group}")
         .RequireAdministration(AdministrationArea.Members)
-        .MapPost("/moves", context => MemberRoutes.ServeAsync(context, plan, home => MoveAsync(context, home, moves)));
+        .MapPost("/moves", context => ServeAsync(context, plan, moves));
+
+    // The path may also name a shard, or a service with 'movesTo'.
+    private static Task ServeAsync(HttpContext context, Plan plan, IKeyMoves moves)
+    {
+        var name = RequestedNames.FromPath(context, "group");
+        return plan.Shards.Any(shard => shard.Id.Name == name || (shard.MovesTo is not null && shard.Service == name))
+            ? MoveAsync(context, new GroupId(name), moves)
+            : MemberRoutes.ServeAsync(context, plan, home => MoveAsync(context, home, moves));
+    }
 
     private static async Task MoveAsync(HttpContext context, GroupId home, IKeyMoves moves)
     {

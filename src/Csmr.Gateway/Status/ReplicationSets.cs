@@ -10,7 +10,8 @@ internal static class ReplicationSets
     {
         ReachedStep[] steps =
         [
-            .. operation.Steps.Zip(Destinations.Possible(operation, arguments), Describe).Where(static step => step.Groups.Count > 0),
+            .. operation.Steps.Zip(Destinations.Possible(operation, arguments), (step, shards) => Describe(plan, step, shards))
+                .Where(static step => step.Groups.Count > 0),
         ];
         ReachedGroup[] groups =
         [
@@ -25,8 +26,8 @@ internal static class ReplicationSets
         return new ReplicationSetAnswer(operation.UniqueName, given, steps, groups, [.. executing]);
     }
 
-    private static ReachedStep Describe(StepPlan step, IReadOnlyList<GroupId> groups) =>
-        new(step.Id, step.Service, step.Operation.OfferedName, [.. groups.Select(static group => group.Name)]);
+    private static ReachedStep Describe(Plan plan, StepPlan step, IReadOnlyList<GroupId> shards) =>
+        new(step.Id, step.Service, step.Operation.OfferedName, [.. shards.Select(shard => plan.GroupOf(shard).Id.Name)]);
 
     private static ReachedGroup Describe(GroupPlan group) => new(
         group.Id.Name,

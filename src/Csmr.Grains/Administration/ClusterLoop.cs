@@ -18,8 +18,8 @@ namespace Csmr.Grains.Administration;
 /// <param name="local">The replicas of this silo, if it has some.</param>
 internal sealed class ClusterLoop(
     GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
-    IEnumerable<LocalReplicas> local, IEnumerable<ReplicaReports> reports, IGrainFactory grains, IOptions<GatewayOptions> options,
-    IOptions<NameCheckOptions> disk, IWorkflowHost workflows, LoopContext context)
+    IEnumerable<LocalReplicas> local, IEnumerable<LocalStorage> storage, IEnumerable<ReplicaReports> reports, IGrainFactory grains,
+    IOptions<GatewayOptions> options, IOptions<NameCheckOptions> disk, IWorkflowHost workflows, LoopContext context)
     : BackgroundLoop("cluster", OnFailure.StopServer, context)
 {
     // Until all groups have a leader, check more often, because the operator or a test waits for the start.
@@ -36,7 +36,7 @@ internal sealed class ClusterLoop(
     {
         view.ExpectCalls();
         _replicas = local.FirstOrDefault() is { } found
-            ? new ReplicaWatch(found, reports.Single(), groups, grains, workflows, Clock, disk.Value.HasEmptyDisk)
+            ? new ReplicaWatch(found, storage.Single(), reports.Single(), groups, grains, workflows, Clock, disk.Value.HasEmptyDisk)
             : null;
         view.LocalReplicas = _replicas?.Unknown;
         return base.StartAsync(cancellationToken);

@@ -22,8 +22,8 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
 
         Value[] query = [Value.Of(group), Value.Of(key), Value.Of(number), Value.Of(limit + 1)];
         var operation = listsWaiting ? MessageOperations.ListWaiting : MessageOperations.List;
-        var senders = plan.ListSenders();
-        var pages = await Task.WhenAll(senders.Select(one => AskAsync(one.Id, operation, query)));
+        var senders = plan.ListSenders().Where(static group => !group.IsRetired);
+        var pages = await Task.WhenAll(senders.Select(one => AskAsync(one, operation, query)));
         var failed = pages.SelectMany(static page => page.Failed)
             .DistinctBy(static one => (one.OriginalGroup, one.Sender, one.Number))
             .OrderBy(static one => (new OrdinalKey(one.OriginalGroup.Name), new OrdinalKey(one.Sender), one.Number))
@@ -71,14 +71,18 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
     }
 
     private async Task<(GroupMessages Counts, IReadOnlyList<FailedMessage> Failed)> AskAsync(
-        GroupId group, OperationDefinition operation, Value[] query)
+        GroupPlan group, OperationDefinition operation, Value[] query)
     {
-        var (reply, packed) = await calls.RunAsync(MessagePlans.Single(group, operation, query));
+        var (reply, packed) = await calls.RunAsync(MessagePlans.Single(group.Id, operation, query));
         var page = packed.IsNull ? null : OutboxPage.Read(packed);
-        return (new GroupMessages(group.Name, page?.Waiting, page?.Dead, page is null ? reply.Message : null), page?.Failed ?? []);
+        var counts = new GroupMessages(group.Id.Name, page?.Waiting, page?.Dead, page is null ? reply.Message : null)
+        {
+            Services = group.IsShared ? [.. group.Shards.Select(static shard => shard.Service)] : null,
+        };
+        return (counts, page?.Failed ?? []);
     }
 
     private ListedMessage Describe(FailedMessage one) => new(
-        plan.Group(one.OriginalGroup)?.Service ?? one.OriginalGroup.Name, one.Sender, one.Number, one.Machine, one.Receiver,
+        plan.Shard(one.OriginalGroup)?.Service ?? one.OriginalGroup.Name, one.Sender, one.Number, one.Machine, one.Receiver,
         one.Method.Length > 0 ? one.Method : null, one.Body, one.SentAtMs, one.Attempts, one.Reason, one.IsDead);
 }

@@ -3,6 +3,7 @@ using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration;
@@ -18,8 +19,9 @@ internal sealed record SiloAnswer<T>(string Silo, T Answer);
 /// take each other class with an <see cref="IGrain"/> for a grain class.
 /// </para>
 /// </summary>
-internal sealed class ClusterSilos(
-    ILocalSiloDetails self, IClusterMembershipService membership, IGrainFactory grains, ISiloLevel level, IServiceProvider services)
+internal sealed partial class ClusterSilos(
+    ILocalSiloDetails self, IClusterMembershipService membership, IGrainFactory grains, ISiloLevel level, IServiceProvider services,
+    ILogger<ClusterSilos> logger)
 {
     /// <summary>This silo's name.</summary>
     public string Self => self.Name;
@@ -36,6 +38,9 @@ internal sealed class ClusterSilos(
             throw new JobRefusedException(JobRefusal.Unclear, $"server {silo} has not said whether it has begun: GET /v1/jobs tells");
         }
     }
+
+    /// <summary>Whether a call has not reached a silo, or has got no answer in time. Other exceptions are failures there.</summary>
+    public static bool IsSilence(Exception cause) => cause is TimeoutException or OrleansException or ReplicaUnavailableException;
 
     /// <summary>Lists this silo and the active ones, by name.</summary>
     public string[] List() =>
@@ -69,8 +74,10 @@ internal sealed class ClusterSilos(
         {
             return new SiloAnswer<T>(silo, await ask(Get<TGrain>(silo)));
         }
-        catch (Exception) when (silo != Self)
+        catch (Exception cause) when (silo != Self)
         {
+            var isExpected = cause is JobRefusedException || IsSilence(cause);
+            LogNoAnswer(isExpected ? LogLevel.Debug : LogLevel.Warning, silo, typeof(TGrain).Name, cause);
             return null;
         }
     }
@@ -83,4 +90,7 @@ internal sealed class ClusterSilos(
         var answers = await Task.WhenAll(silos.Select(silo => TryAskAsync(silo, ask)));
         return ([.. answers.OfType<SiloAnswer<T>>()], [.. silos.Where((_, i) => answers[i] is null)]);
     }
+
+    [LoggerMessage(Message = "Server {Silo} has not answered a call of {Grain}.")]
+    private partial void LogNoAnswer(LogLevel level, string silo, string grain, Exception cause);
 }

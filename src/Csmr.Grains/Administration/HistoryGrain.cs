@@ -31,6 +31,10 @@ internal interface IHistoryGrain : IAddressable
     /// <summary>Lists the workers that have asked the silo for jobs of a queue.</summary>
     [Alias("ListWorkers"), ResponseTimeout("00:00:05")]
     Task<SeenWorker[]> ListWorkersAsync(string group, string queue);
+
+    /// <summary>Lets the silo keep the name of a projection. Returns false if its release cannot.</summary>
+    [Alias("KeepProjection"), ResponseTimeout("00:00:05")]
+    Task<bool> KeepProjectionAsync(string name);
 }
 
 /// <summary>See <see cref="IHistoryGrain"/>.</summary>
@@ -53,6 +57,13 @@ internal sealed class HistoryGrain(CallRunner calls, ILocalSiloDetails self, Rep
     public Task<SeenWorker[]> ListWorkersAsync(string group, string queue) =>
         Task.FromResult(calls.Workers.List(new GroupId(group), queue, self.Name));
 
+    // It writes a file, so it must not be a turn of the grain.
+    public async Task<bool> KeepProjectionAsync(string name)
+    {
+        await Task.Run(() => calls.Projections.KeepName(name));
+        return true;
+    }
+
     private SiloReport Report() => new(
         self.Name,
         new Space(Environment.WorkingSet, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
@@ -64,5 +75,6 @@ internal sealed class HistoryGrain(CallRunner calls, ILocalSiloDetails self, Rep
         Outboxes = [.. reports?.Outboxes.Values ?? []],
         Workflows = [.. reports?.Workflows.Values ?? []],
         Projections = calls.Projections.List(),
+        ProjectionNames = calls.Projections.ListNames(),
     };
 }

@@ -15,8 +15,8 @@ namespace Csmr.Grains.Administration;
 /// <param name="clock">Tells how old the answer of a leader is.</param>
 /// <param name="hasEmptyDisk">Whether the silo has started without data.</param>
 internal sealed class ReplicaWatch(
-    LocalReplicas local, ReplicaReports reports, GroupClient groups, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock,
-    bool hasEmptyDisk)
+    LocalReplicas local, LocalStorage storage, ReplicaReports reports, GroupClient groups, IGrainFactory grains, IWorkflowHost workflows,
+    TimeProvider clock, bool hasEmptyDisk)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -26,7 +26,7 @@ internal sealed class ReplicaWatch(
         local.Groups.ToDictionary(static group => group.Id, group => new RolloutGuard(local.Silo, group, hasEmptyDisk));
 
     private readonly Dictionary<GroupId, ServiceWatch?> _services =
-        local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(reports, group, grains, workflows, clock));
+        local.Groups.ToDictionary(static one => one.Id, one => ServiceWatch.For(reports, one, storage, grains, workflows, clock));
 
     /// <summary>The result before the first check.</summary>
     public LocalReplicaStatus Unknown { get; } = new(local.Groups.ToDictionary(static group => group.Id, static _ => "starting"));

@@ -47,7 +47,7 @@ internal sealed class Acknowledger(GroupClient groups, GatewaySession session)
         session.End(identity.Sequence);
         var command = identity.ToCommand(step: 0, invocation: []);
         var retention = CallLimits.Default.GetOwnRetention(Limit);
-        var due = groups.All.Where(group => group.Group.Service == service && group.Leaders.Known is not null && IsDue(group, identity));
+        var due = groups.All.Where(group => group.Group.Family == service && group.Leaders.Known is not null && IsDue(group, identity));
         return Task.WhenAll(due.Select(group => groups.SendOnceAsync(group.Group.Id, command, retention, Limit)));
     }
 

@@ -41,6 +41,8 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
             string[] given = [.. step.Arguments.Zip(operation.Parameters)
                 .Where(static pair => pair.First.Expression is not ConstantExpression { Constant.IsNull: true })
                 .Select(static pair => pair.Second.Name)];
+            var shard = step.Location?.OriginalGroup ?? step.Store?.Originals[0] ?? group.Group.Id;
+            var name = group.Group.IsShared ? BuildStatus.Qualify(group.Group.Id, shard, operation.Name) : operation.Name;
             if (await RefuseAsync(call, group, Fits) is { } refusal)
             {
                 return refusal;
@@ -48,7 +50,7 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
 
             // Each build has the internal operations, but only its own methods.
             bool Fits(BuildStatus code) => operation is { Signature: null } or { IsInternal: true, PassesStates: false }
-                || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
+                || NamedCalls.IsOffered(code.Signatures, name, given);
         }
 
         return null;

@@ -35,7 +35,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
     private readonly RestoreGate? _gate;
-    private readonly Func<GroupId, bool> _isNew;
+    private readonly UnreadySpares _spares;
     private Description? _description;
 
     public CallRunner(
@@ -51,7 +51,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     {
         (_plan, _options, _clock, _gate) = (plan, options.Value, clock, gate);
         _binder = new CallBinder(plan, locations, _options.Limits, clock) { Level = level };
-        _isNew = group => groups[group].Leaders.IsNew;
+        _spares = new UnreadySpares(groups);
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
         _overload = new OverloadCheck(groups, locations);
@@ -95,7 +95,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     public ValueTask<InvocationReply> InvokeAsync(
         CallBinder binder, InvocationRequest request, string? caller, Func<OperationPlan, bool>? mayCall, CancellationToken gone) =>
         binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
-            ? BeginAsync(binder, operation.WithoutSpares(_isNew), request, caller, mayCall, gone)
+            ? BeginAsync(binder, _spares.LeaveOut(operation), request, caller, mayCall, gone)
             : new(refusal.ToInvocationReply());
 
     /// <summary>Executes an operation that the gateway has made for this call.</summary>

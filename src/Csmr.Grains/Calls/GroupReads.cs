@@ -4,7 +4,7 @@ using Csmr.Composition.Plans;
 
 namespace Csmr.Grains.Calls;
 
-/// <summary>Makes operations that read one group, whatever the composition exposes. Safe for concurrent use.</summary>
+/// <summary>Makes operations that read one shard, whatever the composition exposes. Safe for concurrent use.</summary>
 /// <param name="plan">The plan.</param>
 internal sealed class GroupReads(Plan plan)
 {
@@ -25,12 +25,13 @@ internal sealed class GroupReads(Plan plan)
     };
 
     private OperationPlan? Find(GroupId group, string operation) =>
-        plan.Group(group) is { } planned && planned.Machine.Definition.Find(operation) is { } found && (found.Access == OperationAccess.Read || found.ChangesNothing)
+        plan.Shard(group) is { } planned && planned.Machine.Definition.Find(operation) is { } found
+            && (found.Access == OperationAccess.Read || found.ChangesNothing)
             ? _made.GetOrAdd((group, found), static (key, planned) => Make(planned, key.Operation), planned)
             : null;
 
     // With VersionMax, the gateway refuses what the group cannot execute yet.
-    private static OperationPlan Make(GroupPlan group, OperationDefinition operation) =>
+    private static OperationPlan Make(ShardPlan group, OperationDefinition operation) =>
         SingleStepPlans.Of(group.Service, operation, group.Settings, new SingleRouter(group.Id), hasKeys: false) with
         {
             Name = Name,

@@ -12,7 +12,7 @@ internal sealed class IndexCheck(GroupClient groups, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly bool _hasIndexes = groups.All.Any(static group => group.Group.Definition.Operations.Any(UsesIndex));
+    private readonly bool _hasIndexes = groups.All.Any(static group => group.Group.Shards.Any(HasIndex));
 
     public bool IsNeeded(OperationPlan operation) => _hasIndexes && operation.Steps.Any(static step => UsesIndex(step.Operation));
 
@@ -21,18 +21,21 @@ internal sealed class IndexCheck(GroupClient groups, TimeProvider clock)
     {
         var sent = call.Run.Call;
         var queries = sent.Program.Steps
-            .Select((step, at) => (Group: sent.Destinations[step.Group], call.Plan.Steps[sent.PlanSteps[at]].Operation))
-            .Where(static query => UsesIndex(query.Operation))
-            .DistinctBy(static query => (query.Group, query.Operation.Name));
-        var refusals = await Task.WhenAll(queries.Select(query => RefuseAsync(call, query.Group, query.Operation.Name)));
+            .Select((step, at) => (Group: sent.Destinations[step.Group], Step: call.Plan.Steps[sent.PlanSteps[at]]))
+            .Where(static query => UsesIndex(query.Step.Operation))
+            .Select(static query => (query.Group, query.Step.Operation.Name, Service: query.Step.Router.Groups[0].Service.ToString()))
+            .Distinct();
+        var refusals = await Task.WhenAll(queries.Select(query => RefuseAsync(call, query.Group, query.Name, query.Service)));
         return Array.Find(refusals, static refusal => refusal is not null);
     }
 
+    private static bool HasIndex(ShardPlan shard) => shard.Definition.Operations.Any(UsesIndex);
+
     private static bool UsesIndex(OperationDefinition operation) => operation.Spread is { UsesIndex: true };
 
-    private async Task<CallReply?> RefuseAsync(Call call, GroupId group, string operation)
+    private async Task<CallReply?> RefuseAsync(Call call, GroupId group, string operation, string service)
     {
-        var question = IndexQuestion.Pack(operation);
+        var question = IndexQuestion.Pack(operation, groups[group].Group.IsShared ? service : null);
         for (var wasBuilding = false; ; wasBuilding = true)
         {
             // A read of an older state needs no leader, so it does not wait for one.

@@ -28,7 +28,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
             if (groups.Find(id) is { } group
                 && await ReachesAsync(group.Leaders, needed: 0, version, call.Deadline, call.Abandoned) is not true and var reaches)
             {
-                var machine = group.Group.Machine.Definition;
+                var machine = group.Group.Definition;
                 var need = machine.IsPartOfPlatform ? $"level {version}" : $"version {version} of state machine '{machine.Name}'";
                 return reaches is null ? CallReplies.NoLeader(id, group.Leaders.Trouble) : CallReplies.NotEnabled(name, need);
             }

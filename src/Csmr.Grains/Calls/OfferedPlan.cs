@@ -8,6 +8,7 @@ namespace Csmr.Grains.Calls;
 /// <param name="groups">The way to the groups.</param>
 internal sealed class OfferedPlan(Plan plan, GroupClient groups)
 {
+    private readonly FirstLocations _first = new(plan);
     private volatile bool _isWhole = plan.Operations.All(static operation => operation.Versions.Count == 0);
 
     /// <summary>The plan with the operations that are enabled, and whether these are all.</summary>
@@ -21,7 +22,7 @@ internal sealed class OfferedPlan(Plan plan, GroupClient groups)
             }
 
             // A group never gives up a level that it has reached.
-            var offered = plan.GetOffered(group => groups[group].Leaders.MachineVersion);
+            var offered = plan.GetOffered(shard => groups[_first.FindFirst(shard).Group].Leaders.MachineVersion);
             _isWhole = offered.Operations.Count == plan.Operations.Count;
             return _isWhole ? (plan, true) : (offered, false);
         }

@@ -27,8 +27,9 @@ internal sealed class OverloadCheck(GroupClient groups, KnownLocations locations
 
         for (var i = 0; i < steps.Count; i++)
         {
-            if (steps[i] is { When: null, Operation: { Access: OperationAccess.Update } operation, Router.Groups: [var group] }
+            if (steps[i] is { When: null, Operation: { Access: OperationAccess.Update } operation, Router.Groups: [var shard] }
                 && (operation.KeyParameters.Count == 0 || locations.IsEmpty)
+                && locations.FindFirst(shard).Group is var group
                 && groups.Find(group)?.GetLimit(isOrdered: true).Admit(call.Deadline) == false)
             {
                 return group;

@@ -18,7 +18,7 @@ internal sealed class QueueLengths(Plan plan, TimeProvider clock)
     private static readonly byte[] Arguments = Encoding.UTF8.GetBytes($$"""{"limit":{{QueuesMax}}}""");
 
     private readonly FrozenDictionary<GroupId, Measured> _groups = plan.Groups
-        .Where(static group => group.Machine.Definition.Name == "queue")
+        .Where(static group => group.Definition.Name == "queue")
         .ToFrozenDictionary(static group => group.Id, static _ => new Measured());
 
     public bool HasQueues => _groups.Count > 0;

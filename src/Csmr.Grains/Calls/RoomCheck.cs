@@ -47,7 +47,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         var shortages = new Dictionary<GroupConnection, Shortage>();
         foreach (var group in steps.Select(static step => step.Group).Distinct())
         {
-            await _acknowledger.WaitAsync(group.Group.Service);
+            await _acknowledger.WaitAsync(group.Group.Family);
             if (await FindAsync(group) is { } found)
             {
                 shortages[group] = found;
@@ -77,7 +77,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         {
             if (groups.Find(destination) is { } group && group.Leaders.Shortage.Lacks.HasFlag(Lacks.OpenAnswers))
             {
-                _acknowledger.Begin(group.Group.Service);
+                _acknowledger.Begin(group.Group.Family);
             }
         }
     }

@@ -36,7 +36,7 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
         .. from call in _waiting.Values
            from touched in call.Try.Touched
            where (MovedKeyCall.TryRead(touched.Invocation, out var moved) ? moved.OriginalGroup : touched.Group) == original
-           let step = Read(touched.Invocation, groups[original].Group.Machine.Definition)
+           let step = Read(touched.Invocation, groups[original].Group.Definition)
            where step is { Operation: { Takes: not TakenPart.None, KeyParameters: [var name] } } && step[name] == Value.Of(key)
            let owner = step.Operation.IndexOf("owner") is >= 0 and var at && !step[at].IsNull ? step[at].ToString() : null
            select new WaitingClient(owner, GetWaitedMs(call.Since)),

@@ -32,7 +32,7 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     {
         var bytes = call.Plan.Steps
             .Where(static step => step.Store is not null && ListsRows(step.Operation))
-            .Sum(step => groups.Find(step.Router.Groups[0])?.Leaders.Shortage.LargestRow ?? 0);
+            .Sum(step => groups.Find(step.Store!.GroupOf(step.Router.Groups[0]))?.Leaders.Shortage.LargestRow ?? 0);
         var placesMax = CallPlaces.OfWideCalls.PlacesMax;
         return bytes >> 20 <= placesMax ? null : CallReplies.Overloaded(
             $"A page needs one row of each group. The largest rows have {bytes >> 20} MiB together, and this server's memory allows "
@@ -42,7 +42,7 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     /// <summary>Counts the mebibytes that a call may cost; 0 if it needs no place.</summary>
     public int CountPlaces(Call call)
     {
-        if (call.Plan is { Steps.Count: < 2, Return: null or [FieldExpression] })
+        if (call.Plan is { Steps.Count: < 2, Return: null or [FieldExpression] } || OneCommand.Find(call, groups) is not null)
         {
             return 0;
         }
@@ -88,7 +88,7 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
             places = 0;
         }
 
-        var service = groups.Find(destinations[0])?.Group.Service ?? "";
+        var service = groups.Find(destinations[0])?.Group.Family ?? "";
         KnownLeader[] leaders = [.. destinations.Select(group => groups.Find(group)?.Leaders.Known).OfType<KnownLeader>()];
         var line = leaders.Length == destinations.Count ? "" : "without a leader";
         var taken = await CallPlaces.OfWideCalls.TakeAsync((service, line), places, call.Deadline.Left / 2, clock);

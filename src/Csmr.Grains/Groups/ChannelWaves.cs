@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Csmr.Grains.Groups;
 
 /// <summary>A batch of one group's messages for another.</summary>
@@ -29,6 +31,9 @@ internal sealed class ChannelWaves(TimeProvider clock)
     private const int FewMessages = 12;
     private const int BundleBytesMax = 256 << 10;
 
+    // Batches gather behind so many deliveries to one receiver. On a busy server all are late for their waves, and would go one by one.
+    private const int DeliveriesMax = 2;
+
     // A wave waits at most so long for its receivers.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(5);
@@ -37,6 +42,7 @@ internal sealed class ChannelWaves(TimeProvider clock)
 
     // The duration of the last delivery to each receiver; the largest time if it has failed, or was late.
     private readonly Dictionary<IChannelReceiver, TimeSpan> _durations = [];
+    private readonly Dictionary<IChannelReceiver, ReceiverQueue> _queues = [];
     private Wave _next = new(isOpen: true);
 
     /// <summary>Takes part in the next wave.</summary>
@@ -80,7 +86,47 @@ internal sealed class ChannelWaves(TimeProvider clock)
         }
     }
 
-    private Task DeliverAllAsync(IChannelReceiver receiver, ChannelBatch[] batches) =>
+    private Task DeliverAllAsync(IChannelReceiver receiver, ChannelBatch[] batches)
+    {
+        ReceiverQueue queue;
+        bool isFree;
+        lock (_lock)
+        {
+            queue = CollectionsMarshal.GetValueRefOrAddDefault(_queues, receiver, out _) ??= new ReceiverQueue();
+            queue.Waiting.AddRange(batches);
+            isFree = queue.Deliveries < DeliveriesMax;
+            queue.Deliveries += isFree ? 1 : 0;
+        }
+
+        if (isFree)
+        {
+            _ = DrainAsync(receiver, queue);
+        }
+
+        return Task.WhenAll(batches.Select(static batch => batch.Received.Task));
+    }
+
+    private async Task DrainAsync(IChannelReceiver receiver, ReceiverQueue queue)
+    {
+        while (TakeWaiting(queue) is { Length: > 0 } batches)
+        {
+            await DeliverBundledAsync(receiver, batches).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Takes the batches for the next delivery. If there are none, the delivery's place becomes free.</summary>
+    private ChannelBatch[] TakeWaiting(ReceiverQueue queue)
+    {
+        lock (_lock)
+        {
+            ChannelBatch[] batches = [.. queue.Waiting];
+            queue.Waiting.Clear();
+            queue.Deliveries -= batches.Length == 0 ? 1 : 0;
+            return batches;
+        }
+    }
+
+    private Task DeliverBundledAsync(IChannelReceiver receiver, ChannelBatch[] batches) =>
         batches.Length == 1 || batches.Sum(static batch => batch.Bytes.LongLength) <= BundleBytesMax
             ? DeliverAsync(receiver, batches)
             : Task.WhenAll(batches.Select(batch => DeliverAsync(receiver, [batch])));
@@ -183,6 +229,13 @@ internal sealed class ChannelWaves(TimeProvider clock)
             var usual = _durations.Values.Order().ElementAtOrDefault((_durations.Count - 1) / 2);
             return usual < (Patience - Margin) / 2 ? (2 * usual) + Margin : Patience;
         }
+    }
+
+    private sealed class ReceiverQueue
+    {
+        public List<ChannelBatch> Waiting { get; } = [];
+
+        public int Deliveries { get; set; }
     }
 
     private sealed class Wave

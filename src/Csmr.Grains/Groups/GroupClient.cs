@@ -78,8 +78,7 @@ internal sealed class GroupClient : IGroups, IDisposable
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<GroupResult> SendAsync(Call call, StepCall step, bool isOrdered)
     {
-        var mayHaveRun = false;
-        var hasLostTry = false;
+        var (mayHaveRun, hasLostTry) = (false, false);
         for (var blocks = 0; ;)
         {
             var result = GroupResult.OfUnknownGroup;
@@ -91,8 +90,8 @@ internal sealed class GroupClient : IGroups, IDisposable
                 }
 
                 var packed = step.Pack();
-                if (isOrdered && step.Location.Epoch > 0 && call.Identity.IsRepeatable
-                    && await Previous.FindResultAsync(call, [FindKey(step)], call.Identity.ToCommand(step.Index, packed)) is { } earlier)
+                if (isOrdered && call.Identity.IsRepeatable && step.HasMovedKeys()
+                    && await Previous.FindResultAsync(call, step.ListKeys(), call.Identity.ToCommand(step.Index, packed)) is { } earlier)
                 {
                     return earlier.AfterTries(hasLostTry);
                 }
@@ -128,15 +127,21 @@ internal sealed class GroupClient : IGroups, IDisposable
                 return ExplainBlock(result).AfterTries(mayHaveRun) with { Location = step.Location, IsOrdered = isOrdered };
             }
 
-            if (result.Reason == NotExecutedReason.NeedsOrder)
+            var needsOrder = result.Reason == NotExecutedReason.NeedsOrder;
+            if (!needsOrder && step.Entities is not null)
             {
-                isOrdered = true;
-                continue;
+                return await ReturnForNewRouteAsync(step, call.Abandoned);
             }
 
-            step = await FollowKeyAsync(step, call.Abandoned);
+            isOrdered |= needsOrder;
+            step = needsOrder ? step : await FollowKeyAsync(step, call.Abandoned);
         }
     }
+
+    public ValueTask<GroupResult?> FindKeptAsync(Call call, StepCall method) => Previous.FindResultAsync(
+        call,
+        [.. method.Entities!.Select(static entity => entity.Location.Group).Union(Previous.Find(method.ListKeys()))],
+        call.Identity.ToCommand(method.Index, method.Pack()));
 
     /// <summary>Has a command of an administrator's job executed by one group. Repeats it until the group answers, or the time is over.</summary>
     public async Task<GroupResult> SendForJobAsync(GroupId group, Command command, TimeSpan retention, TimeSpan limit)
@@ -174,7 +179,7 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     /// <summary>Adds to the result of a blocked request why the missing group does not serve.</summary>
     public GroupResult ExplainBlock(in GroupResult result) =>
-        result.Reason == NotExecutedReason.Blocked ? result with { Trouble = Find(result.WaitsFor)?.Leaders.Trouble } : result;
+        result.Reason == NotExecutedReason.Blocked ? result with { Trouble = ExplainMissing(result.WaitsFor) } : result;
 
     public Task<bool> CollectAsync(
         Call call, CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take) =>
@@ -198,10 +203,15 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     // K6: in a call with independent steps, this gateway carries the results from one group to the next.
     private static bool MayLeave(OperationPlan plan, StepCall step) =>
-        plan.Steps.Skip(step.Index + 1).Any(later => later.HasMovableKeys || later.Router.Groups.Any(other => other != step.Group));
+        step.Entities is null
+        && plan.Steps.Skip(step.Index + 1).Any(later => later.HasMovableKeys || later.Router.Groups.Any(other => other != step.Group));
 
-    private static PlannedKey FindKey(in StepCall step) =>
-        new(step.Location.OriginalGroup, PartitionFunction.GetKeyText(step.Invocation[step.Invocation.Operation.KeyParameters[0]]));
+    // The entities of a method may be in several groups now, so the caller must plan the call anew.
+    private async ValueTask<GroupResult> ReturnForNewRouteAsync(StepCall step, CancellationToken abandoned)
+    {
+        await Task.Delay(RetryRule.MovePause, _clock, abandoned);
+        return GroupResult.NotExecuted(NotExecutedReason.KeysMoved) with { Location = step.Location };
+    }
 
     private async ValueTask<StepCall> FollowKeyAsync(StepCall step, CancellationToken abandoned)
     {
@@ -237,5 +247,18 @@ internal sealed class GroupClient : IGroups, IDisposable
         {
             WakeSweep();
         }
+    }
+
+    private string? ExplainMissing(GroupId group)
+    {
+        if (Find(group) is { } known)
+        {
+            return known.Leaders.Trouble;
+        }
+
+        // A removed partition is dropped by its own name, because its service stays.
+        var service = ShardPlan.GetService(group.Name);
+        var name = _groups.Keys.Any(other => ShardPlan.GetService(other.Name) == service) ? group.Name : service;
+        return $"The manifest has no such group. Put it back, or end its calls and delete its data: csmr drop-service {name}";
     }
 }

@@ -8,15 +8,20 @@ namespace Csmr.Grains.Groups;
 /// <summary>
 /// The moved keys that this silo knows of. They are hints: each group knows which keys it has, and refuses commands for others. Safe for concurrent use.
 /// </summary>
-internal sealed class KnownLocations : IKeyLocations
+internal sealed class KnownLocations(Plan plan) : IKeyLocations
 {
+    private readonly FirstLocations _first = new(plan);
     private ImmutableDictionary<GroupId, KeyRangeMap> _ranges = ImmutableDictionary<GroupId, KeyRangeMap>.Empty;
 
     /// <inheritdoc/>
     public bool IsEmpty => Volatile.Read(ref _ranges).IsEmpty;
 
     /// <inheritdoc/>
-    public KeyLocation Find(GroupId originalGroup, string key) => FindRange(originalGroup, key) is { } range ? new KeyLocation(originalGroup, range.Group, range.Epoch) : KeyLocation.ForUnmoved(originalGroup);
+    public KeyLocation Find(GroupId originalGroup, string key) =>
+        FindRange(originalGroup, key) is { } range ? new KeyLocation(originalGroup, range.Group, range.Epoch) : FindFirst(originalGroup);
+
+    /// <inheritdoc/>
+    public KeyLocation FindFirst(GroupId shard) => _first.FindFirst(shard);
 
     /// <summary>Finds the range of a moved key.</summary>
     /// <param name="originalGroup">Its original group.</param>

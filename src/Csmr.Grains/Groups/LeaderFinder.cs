@@ -18,7 +18,7 @@ internal sealed class LeaderFinder
     private static readonly TimeSpan WakePause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
-    private readonly Candidate[] _candidates;
+    private readonly LeaderCandidate[] _candidates;
     private readonly GroupPlan _group;
     private readonly SiloMap _silos;
     private readonly GatewayOptions _options;
@@ -48,7 +48,8 @@ internal sealed class LeaderFinder
         _pause = options.ProbePause;
         Hangs = new KnownHangs(clock);
         Shortage = new KnownShortage(clock);
-        _candidates = [.. nodes.Select(node => new Candidate(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id))))];
+        _candidates =
+            [.. nodes.Select(node => new LeaderCandidate(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id))))];
         _lanes = group.Lanes > 1 ? new LaneRoutes(silos.Self, Connect) : null;
     }
 
@@ -145,7 +146,7 @@ internal sealed class LeaderFinder
 
         // Only checks that have ended count: two that run at once see the same silence.
         var misses = known.Misses;
-        var (status, isRefused) = await ProbeAsync(known.Grain);
+        var (status, isRefused) = await ProbeAsync(known.Grain, _probeTimeout);
         Note(status);
         if (status is { IsServing: true, Level: >= Levels.Floor })
         {
@@ -216,12 +217,11 @@ internal sealed class LeaderFinder
         }
     }
 
-    private KnownLeader? Connect(string node) => Array.Find(_candidates, candidate => candidate.Node == node) is { } found
-        ? new KnownLeader(_group.Service, node, found.Grain, ballot: null, _options, _clock)
-        : null;
+    private KnownLeader? Connect(string node) => Array.Find(_candidates, candidate => candidate.Node == node) is not { } found ? null
+        : new KnownLeader(_group.Family, node, found.Grain, ballot: null, _options, _clock);
 
     // At a server that is short of processor time, all answers are late. It must stay ready, or the others would get its load too.
-    private Task<(ReplicaStatus? Status, bool IsRefused)> ProbeAsync(IPaxosLogGrain grain) => AskAsync(
+    private Task<(ReplicaStatus? Status, bool IsRefused)> ProbeAsync(IPaxosLogGrain grain, TimeSpan timeout) => AskAsync(
         async () =>
         {
             var status = await grain.StatusAsync(withDigest: false);
@@ -232,7 +232,7 @@ internal sealed class LeaderFinder
 
             return status;
         },
-        _probeTimeout,
+        timeout,
         _clock);
 
     private async Task<KnownLeader?> SearchAsync(TimeSpan patience)
@@ -267,7 +267,8 @@ internal sealed class LeaderFinder
     {
         WakeReplicas();
         var pause = Task.Delay(_pause, _clock);
-        var asked = _candidates.Where(candidate => _silos.Find(candidate.Node) is not null).Select(TakeIfLeadingAsync);
+        var asked = _candidates.Where(candidate => _silos.Find(candidate.Node) is not null)
+            .Select(candidate => candidate.AskOnceAsync(TakeIfLeadingAsync));
         await foreach (var answer in Task.WhenEach(asked.Append(pause)))
         {
             if (_known is not null || ReferenceEquals(answer, pause))
@@ -277,10 +278,10 @@ internal sealed class LeaderFinder
         }
     }
 
-    private async Task TakeIfLeadingAsync(Candidate candidate)
+    private async Task TakeIfLeadingAsync(LeaderCandidate candidate)
     {
         var losses = Volatile.Read(ref _losses);
-        var status = (await ProbeAsync(candidate.Grain)).Status;
+        var status = (await ProbeAsync(candidate.Grain, _options.TryTimeout)).Status;
         candidate.Status = status;
         Note(status);
         if (status is { IsServing: true, Level: >= Levels.Floor } && losses == Volatile.Read(ref _losses))
@@ -297,7 +298,8 @@ internal sealed class LeaderFinder
             Hangs.Note(status);
             Suspicion.Note(status);
             Shortage.Note(status);
-            var version = _group.Machine.Definition.VersionAt(Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
+            var version = _group.Definition.VersionAt(
+                Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
             lock (_lock)
             {
                 (_machineVersion, _level) = (Math.Max(_machineVersion, version), Math.Max(_level, status.Level));
@@ -345,7 +347,7 @@ internal sealed class LeaderFinder
             }
 
             former = _former;
-            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new(_group.Service, node, grain, status.Promised, _options, _clock);
+            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new(_group.Family, node, grain, status.Promised, _options, _clock);
             leader.Note(status);
             (_known, _former) = (leader, null);
         }
@@ -383,16 +385,6 @@ internal sealed class LeaderFinder
         {
             CheckSoon();
         }
-    }
-
-    private sealed class Candidate(string node, IPaxosLogGrain grain)
-    {
-        public string Node => node;
-
-        public IPaxosLogGrain Grain => grain;
-
-        /// <summary>Its last answer; null if it has not answered.</summary>
-        public ReplicaStatus? Status { get; set; }
     }
 }
 

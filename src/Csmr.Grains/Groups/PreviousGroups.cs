@@ -26,9 +26,14 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
 
     /// <summary>Finds out whether a previous group of some keys has executed a command.</summary>
     /// <returns>The group's result; null if no previous group has executed the command, and none ever will. If one does not say, the command must not be sent elsewhere.</returns>
-    public async ValueTask<GroupResult?> FindResultAsync(Call call, IEnumerable<PlannedKey> keys, Command command)
+    public ValueTask<GroupResult?> FindResultAsync(Call call, IEnumerable<PlannedKey> keys, Command command) =>
+        FindResultAsync(call, Find(keys, call.Identity.BegunAfterMs), command);
+
+    /// <summary>The same for given groups.</summary>
+    public async ValueTask<GroupResult?> FindResultAsync(Call call, IReadOnlyList<GroupId> previous, Command command)
     {
-        var (previous, deadline, cancellationToken) = (Find(keys, call.Identity.BegunAfterMs), call.Deadline, call.Abandoned);
+        var deadline = call.Deadline;
+        var cancellationToken = call.Abandoned;
         var question = previous.Count == 0 ? [] : RequestStatusQuery.For(command).Pack();
         while (previous.Count > 0)
         {

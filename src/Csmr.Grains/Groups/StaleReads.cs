@@ -18,7 +18,7 @@ internal sealed class StaleReads(
     [
         .. nodes.Select(node => new StaleReadQueue(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id)), options, clock)
         {
-            Service = group.Service,
+            Service = group.Family,
         }),
     ];
 

@@ -84,6 +84,8 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton(ProtocolVersion.OfThisProgram);
         services.TryAddSingleton<ISiloLevel, SiloLevelInMemory>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, NameCheck>());
+        services.TryAddSingleton(static provider =>
+            new AssumedGroups(provider.GetRequiredService<Plan>(), provider.GetRequiredService<ILocalSiloDetails>().Name));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, Handshake>());
         services.AddOptions<SiloConnectionOptions>().PostConfigure<TimeProvider>(static (connections, clock) =>
             connections.ConfigureGatewayInboundConnection(clients => clients.Use(next => RefusedClients.WaitForAnswer(next, clock))));
@@ -110,10 +112,12 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<JobList>();
         AddCopiesOfData(services);
         services.TryAddSingleton<IKeyMoves, KeyMover>();
+        services.TryAddSingleton<MoveNotices>();
         services.TryAddSingleton<Verifier>();
         services.TryAddSingleton<GroupResetter>();
         services.TryAddSingleton<IRemovalGrain, RemovalGrain>();
         services.TryAddSingleton<RemovedServices>();
+        services.TryAddSingleton<RemovedShards>();
         services.TryAddSingleton<IClusterUpkeep, ClusterUpkeep>();
         services.TryAddSingleton<GroupDigests>();
         services.TryAddSingleton<ClusterUpgrade>();
@@ -125,6 +129,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ClusterView>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterLoop>());
         services.AddHostedService<QueueLoop>();
+        services.AddHostedService<ProjectionLoop>();
         services.AddHostedService<LinkLoop>();
         services.TryAddSingleton<StopReason>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, NameWatcher>());

@@ -25,7 +25,7 @@ internal sealed class LocalReplicas
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
             ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
             : new Dictionary<GroupId, CallCounter>();
-        Running = ports.Plan.Groups.Where(static group => !group.Machine.Definition.IsPartOfPlatform)
+        Running = ports.Plan.Groups.Where(static group => !group.Definition.IsPartOfPlatform)
             .ToDictionary(static group => group.Id, static _ => new RunningCalls());
         _ports = ports;
         Silo = silo.Name;
@@ -69,6 +69,9 @@ internal sealed class LocalReplicas
     public FormedGroups Formed => _ports.Formed?.Invoke() ?? _formedInMemory;
 
     public IRemovedGroups? Removed => _ports.Removed?.Invoke();
+
+    /// <inheritdoc cref="ReplicaPorts.Moves"/>
+    public IServiceMoves? Moves => _ports.Moves?.Invoke();
 
     /// <summary>Completes when this silo has joined the cluster. Its replicas wait for that.</summary>
     public Task Admitted => _admitted.Task;

@@ -44,7 +44,7 @@ internal sealed class LocalStorage
         Memory = new ServerMemory(Silo, limitBytes, Options.MemoryFullPercent);
         Places = new BatchPlaces(Memory, clock);
         _memories = ports.Plan.Groups.ToDictionary(
-            static group => group.Id, group => new ReplicaMemory(Memory.Open(group.Service, group.Machine.Definition)));
+            static group => group.Id, group => new ReplicaMemory(Memory.Open(group.Family, group.Definition)));
         Disk = new ServerDisk(Silo);
         Tables = new TablePlacement(Options.StateOnDisk, Memory, Math.Max(1, ports.Plan.Groups.Count));
     }
@@ -130,7 +130,7 @@ internal sealed class LocalStorage
     {
         var views = new ViewLeases(holder => Report(new InvalidOperationException($"{holder} has leaked old rows. Restart the server")));
         var cleaner = new TableCleaner(views, _clock, Report);
-        return new ReplicaStore(group.Id, _ports.SnapshotsOf(group), _ports.Tables?.Invoke(group), Tables, views, cleaner);
+        return new ReplicaStore(group, _ports.SnapshotsOf(group), _ports.Tables?.Invoke(group), Tables, views, cleaner);
 
         void Report(Exception cause) => _reports.ReportFailedDuty(group.Id, "compaction", cause);
     }

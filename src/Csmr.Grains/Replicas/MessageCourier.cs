@@ -1,11 +1,12 @@
 using Csmr.Calls.Messages;
 using Csmr.Grains.Groups;
+using Csmr.Replication.Tables;
 
 namespace Csmr.Grains.Replicas;
 
 /// <summary>Delivers the messages of a group while this replica leads. It works outside the grain's turns, which are for Paxos.</summary>
 /// <param name="runner">Reports each exception. The messages stay due.</param>
-internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls, DutyRunner runner, TimeProvider clock)
+internal sealed class MessageCourier(IReplicaGrain replica, ViewLeases views, IMessageCalls calls, DutyRunner runner, TimeProvider clock)
 {
     // A search also reads the ordering keys that wait for a group that is down. The pause keeps that at a tenth of a processor.
     private const int PausesPerSearch = 9;
@@ -31,13 +32,22 @@ internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls,
 
     private Task StartSearchAsync(long nowMs) => StartAsync(async () =>
     {
+        var pause = PausesPerSearch * await BeginRoundsAsync(nowMs);
+        await Task.Delay(pause < PauseMax ? pause : PauseMax, clock);
+    });
+
+    /// <summary>Returns the time that the search has taken.</summary>
+    private async Task<TimeSpan> BeginRoundsAsync(long nowMs)
+    {
+        // TB9: the messages may be on disk.
+        using var scope = views.Enter("a search for due messages");
         var captured = await replica.CaptureOutboxesAsync();
         var begun = clock.GetTimestamp();
         var rounds = Planner.Begin(captured.Outboxes, nowMs);
-        var pause = PausesPerSearch * clock.GetElapsedTime(begun);
+        var took = clock.GetElapsedTime(begun);
         rounds.ForEach(round => _ = RunRoundAsync(round));
-        await Task.Delay(pause < PauseMax ? pause : PauseMax, clock);
-    });
+        return took;
+    }
 
     private async Task RunRoundAsync(DeliveryRound round)
     {

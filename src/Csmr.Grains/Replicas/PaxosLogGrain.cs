@@ -319,7 +319,7 @@ internal sealed class PaxosLogGrain(
         FirstElectionTicksMax = FirstElectionTicks,
         FirstElectionDelayTicks =
             FirstElectionTicks * _group.Replicas.Count(one => !one.IsWitness && string.CompareOrdinal(one.Node, local.Silo) < 0),
-        NewestMachineVersion = _group.Machine.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
+        NewestMachineVersion = _group.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
         RetainedBytesMax = storage.GetRetainedBytesMax(_group),
         ReadsJournal = _group.Durability != Durability.Memory,
         Snapshot = FindSnapshot() is { } newest ? storage.GetStore(_group).ReadStart(newest) : null,

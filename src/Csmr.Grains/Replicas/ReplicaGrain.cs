@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Preparing;
@@ -258,7 +259,7 @@ internal sealed class ReplicaGrain(
 
     private ReplicatedMachine NewMachine()
     {
-        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, storage.FindBuilds(_group));
+        var machine = new ReplicatedMachine(GroupCode.Of(_group), _group.Id, language, storage.FindBuilds(_group));
         (machine.Failed, machine.Counter) = (_faults.Note, local.Counters.GetValueOrDefault(_group.Id));
         _running?.Watch(machine);
         machine.Writes.Changes = _group.IsFollowed

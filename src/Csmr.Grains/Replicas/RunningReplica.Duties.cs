@@ -26,7 +26,7 @@ internal sealed partial class RunningReplica
             Due = new DueSender(_executor.PackDueAsync, SendAsync, FindTimeIfDue, runner, _clock),
             Sweep = SweepAsync,
             Dropper = new AnswerDropper(HasManyAnswers, upTo => DropAnswersAsync(groups, upTo), _clock),
-            Courier = new MessageCourier(_executor, services.Messages, runner, _clock),
+            Courier = new MessageCourier(_executor, _shared.GetStore(_group).Views, services.Messages, runner, _clock),
             Raiser = new LevelRaiser(Node, _group, services.Levels, _pending, Step, Now, _execution, runner),
             Switcher = builds is null
                 ? null

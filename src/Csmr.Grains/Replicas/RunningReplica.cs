@@ -146,7 +146,7 @@ internal sealed partial class RunningReplica
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         Trust.Refuses(batch) ? Task.FromResult(GroupReply.Overloaded)
         : ReplicatedMachine.IsChannelBatch(batch) ? ProposeNowAsync(batch)
-        : _shared.Places.ProposeAsync(_group.Service, batch, () => _isServing && Storage.IsBehind, AdmitAsync);
+        : _shared.Places.ProposeAsync(_group.Family, batch, () => _isServing && Storage.IsBehind, AdmitAsync);
 
     public Task<GroupReply> ReadAsync(byte[] batch) =>
         _reads.ReadAsync(batch, isStale: false, allowed => SubmitAsync(allowed, static (node, token, _, _) => node.Read(token)));

@@ -22,7 +22,7 @@ internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains, TimePro
     public async Task<GroupConfiguration?> ComputeNextAsync(GroupConfiguration current, GroupPlan group)
     {
         await Task.WhenAll(current.Members.Select(member => AskAsync(member.Node)));
-        return LevelRaise.Next(current, group.Machine.Definition, _known.GetValueOrDefault) ?? LevelRaise.ToFloor(current, own.Current);
+        return LevelRaise.Next(current, group.Definition, _known.GetValueOrDefault) ?? LevelRaise.ToFloor(current, own.Current);
     }
 
     private Task AskAsync(string node) =>

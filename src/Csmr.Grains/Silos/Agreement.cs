@@ -15,7 +15,8 @@ internal sealed record Agreement([property: Id(0)] int Level, [property: Id(1)] 
     public static Agreement Newest(Plan plan)
     {
         var machines = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var machine in plan.Groups.Select(static group => group.Machine.Definition).Where(static machine => !machine.IsPartOfPlatform && machine.Version > MachineDefinition.FirstVersion))
+        foreach (var machine in plan.Groups.Select(static group => group.Definition)
+            .Where(static machine => !machine.IsPartOfPlatform && machine.Version > MachineDefinition.FirstVersion))
         {
             machines[machine.Name] = machine.Version;
         }

@@ -23,4 +23,21 @@ internal interface ISiloGrain : IGrainWithStringKey
     /// <returns>Completes when the agreement is durable.</returns>
     [Alias("Agree"), ResponseTimeout("00:00:30")]
     Task AgreeAsync(Agreement agreement);
+
+    /// <summary>Tells how far the service of a shard has moved to a shared group. A node keeps that on its disk.</summary>
+    /// <returns>Whether the silo's manifest has that move. If not, it keeps nothing.</returns>
+    [Alias("NoteMove"), ResponseTimeout("00:00:30")]
+    Task<bool> NoteMoveAsync(string shard, string destination, MoveStage stage);
+}
+
+/// <summary>How far a service has moved to a shared group.</summary>
+[GenerateSerializer, Alias("csmr.MoveStage")]
+internal enum MoveStage
+{
+    /// <summary>No key has moved, and the operator can still take the move out of the manifest.</summary>
+    Planned = 0,
+
+    Begun = 1,
+
+    Arrived = 2,
 }

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Silos;
@@ -22,8 +23,8 @@ public sealed record ProtocolVersion(int Current, int Oldest)
 /// <param name="Protocol">The version of its messages.</param>
 /// <param name="OldestProtocol">The oldest one that it understands.</param>
 /// <param name="Program">The version of the program, for people.</param>
-/// <param name="Groups">For each group of its plan, the settings that all replicas of the group must share.</param>
-/// <param name="Keys">For each group of its plan, the keys that belong there; null from an older program.</param>
+/// <param name="Groups">For each shard of its plan, the settings that all replicas of its group must share.</param>
+/// <param name="Keys">For each shard of its plan, the keys that belong there; null from an older program.</param>
 [GenerateSerializer, Immutable, Alias("csmr.SiloHello")]
 internal sealed record SiloHello(
     [property: Id(0)] int Protocol,
@@ -84,25 +85,53 @@ internal sealed record SiloHello(
     [Id(17)]
     public Dictionary<string, long>? Drops { get; init; }
 
+    /// <summary>SH3: the group of each shard that has another name than its group.</summary>
+    [Id(18)]
+    public Dictionary<string, string>? SharedGroups { get; init; }
+
+    /// <summary>SH3: the shards whose group the silo only assumes. It gives way to a silo that knows.</summary>
+    [Id(19)]
+    public string[]? AssumedShards { get; init; }
+
+    /// <summary>Whether the silo waits to learn the groups from another one. It runs no replica meanwhile.</summary>
+    [Id(20)]
+    public bool AssumesAll { get; init; }
+
+    /// <summary>SH7: the group of each service that its manifest lets move.</summary>
+    [Id(21)]
+    public Dictionary<string, string>? MovesTo { get; init; }
+
+    /// <summary>SH7: the moves on its disk; null for a gateway.</summary>
+    [Id(22)]
+    public Dictionary<string, ServiceMove>? Moves { get; init; }
+
     /// <summary>Describes this silo.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="version">The levels at which this program can work.</param>
     /// <param name="level">The level that the silo has agreed to. Programs that do not know it may not join.</param>
+    /// <param name="moves">The moves on its disk; null if it has no disk.</param>
     /// <returns>The description.</returns>
-    public static SiloHello Create(Plan plan, ProtocolVersion version, ISiloLevel level) => new(
+    public static SiloHello Create(Plan plan, ProtocolVersion version, ISiloLevel level, IServiceMoves? moves = null) => new(
         version.Current,
         Math.Max(version.Oldest, level.Current.Level),
         typeof(SiloHello).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "?",
-        plan.Groups.ToDictionary(static group => group.Id.Name, DescribeWithLanes, StringComparer.Ordinal),
-        plan.Groups.ToDictionary(static group => group.Id.Name, static group => group.Keys.ToArray(), StringComparer.Ordinal))
+        plan.Groups.Where(static group => !group.IsRetired)
+            .SelectMany(static group => group.Shards, static (group, shard) => (shard.Id.Name, DescribeWithLanes(group, shard)))
+            .ToDictionary(StringComparer.Ordinal),
+        plan.Shards.ToDictionary(static shard => shard.Id.Name, static shard => shard.Keys.ToArray(), StringComparer.Ordinal))
     {
+        SharedGroups = plan.Shards.Where(static shard => shard.Id != shard.Group)
+            .ToDictionary(static shard => shard.Id.Name, static shard => shard.Group.Name),
+        MovesTo = plan.Shards.Where(static shard => shard.MovesTo is not null).DistinctBy(static shard => shard.Service)
+            .ToDictionary(static shard => shard.Service, static shard => shard.MovesTo!),
+        Moves = moves?.All.ToDictionary(),
         Agreed = Agreement.Of(level.Current),
         Newest = Agreement.Newest(plan) with { Level = version.Current },
         Versions = ComputeFingerprints(plan, version.Current),
         IsNew = level.IsNew,
         Builds = plan.Groups.Where(static group => group.Build is not null)
             .ToDictionary(static group => group.Id.Name, group => group.BuildAt(level.Current.Level)!),
-        Settings = plan.Groups.Where(static group => group.Definition.IsEntity)
+        Settings = plan.Shards.Where(static group => group.Definition.IsEntity)
             .SelectMany(static group => group.Definition.Settings.Select(one => ($"{group.Id}.{one.Name}", $"{group.Settings[one.Name]}")))
             .ToDictionary(),
     };
@@ -148,6 +177,11 @@ internal sealed record SiloHello(
                 + "The settings of a service cannot change: give the old value in the manifest";
         }
 
+        return MoveConflicts.FindUnknown(this, other) ?? MoveConflicts.FindUnknown(other, this) ?? FindConflictOfGroups(other, name);
+    }
+
+    private string? FindConflictOfGroups(SiloHello other, string name)
+    {
         foreach (var (group, own) in Groups)
         {
             if (other.Groups.TryGetValue(group, out var theirs) && !string.Equals(own, theirs, StringComparison.Ordinal))
@@ -155,18 +189,35 @@ internal sealed record SiloHello(
                 return $"group '{group}' is {own} here and {theirs} at server {name}. All servers of a cluster need manifests that agree on this";
             }
 
-            if (other.Keys?.GetValueOrDefault(group) is { } keys && GroupPlan.HasOtherKeys(keys, Keys![group]))
+            if (theirs is not null && FindGroup(group) != other.FindGroup(group)
+                && !MoveConflicts.HasArrived(group, this, other) && !MoveConflicts.HasArrived(group, other, this))
             {
-                return $"group '{group}' has the keys {string.Join(", ", Keys[group])} here and {string.Join(", ", keys)} at server {name}. {GroupPlan.KeysStay}";
+                return $"'{group}' is in group '{FindGroup(group)}' here and in '{other.FindGroup(group)}' at server {name}. "
+                    + ShardPlan.GroupStays;
+            }
+
+            if (other.Keys?.GetValueOrDefault(group) is { } keys && ShardPlan.HasOtherKeys(keys, Keys![group]))
+            {
+                return $"group '{group}' has the keys {string.Join(", ", Keys[group])} here and {string.Join(", ", keys)} at server "
+                    + $"{name}. {ShardPlan.KeysStay}";
             }
         }
 
-        return null;
+        return (FindOtherKind(this, other) ?? FindOtherKind(other, this)) is { } mixed
+            ? $"group '{mixed}' has another kind of machine here than at server {name}. Only one of the two shares it among entities. "
+                + "Give one of them another name"
+            : null;
     }
+
+    /// <summary>Finds the group of a shard.</summary>
+    public string FindGroup(string shard) => SharedGroups?.GetValueOrDefault(shard) ?? shard;
 
     /// <summary>V12: whether this is an older program that takes calls below the floor.</summary>
     /// <remarks>A gateway is always new, and has no level until it has asked the others. The nodes speak for it.</remarks>
     public bool ServesBelowFloor(int newest) => Protocol < Levels.Floor || (Protocol < newest && !IsNew && Agreed!.Level < Levels.Floor);
+
+    private static string? FindOtherKind(SiloHello sharing, SiloHello other) => sharing.SharedGroups?.Values
+        .FirstOrDefault(group => other.Groups.GetValueOrDefault(group)?.StartsWith("entity ", StringComparison.Ordinal) == false);
 
     // Finds a machine that one silo has agreed to use at a version which the other one's assembly lacks.
     private static string? FindOldMachine(SiloHello knows, SiloHello wants) =>
@@ -178,7 +229,7 @@ internal sealed record SiloHello(
     private static Dictionary<string, string> ComputeFingerprints(Plan plan, int level)
     {
         var versions = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var machine in plan.Groups.Select(static group => group.Machine.Definition))
+        foreach (var machine in plan.Groups.Select(static group => group.Definition))
         {
             for (var version = machine.IsPartOfPlatform ? Levels.First + 1 : MachineDefinition.FirstVersion + 1; version <= (machine.IsPartOfPlatform ? level : machine.Version); version++)
             {
@@ -189,21 +240,21 @@ internal sealed record SiloHello(
         return versions;
     }
 
-    private static string DescribeWithLanes(GroupPlan group) =>
-        group.Lanes > 1 ? $"{Describe(group)} in {group.Lanes} lanes" : Describe(group);
+    private static string DescribeWithLanes(GroupPlan group, ShardPlan shard) =>
+        $"{Describe(shard)} with {group.Durability}{(group.Lanes > 1 ? $" in {group.Lanes} lanes" : "")}";
 
-    // The settings that decide how an entry is executed, and how durable an acknowledged write is. The members are replicated state, so they are not included.
-    private static string Describe(GroupPlan group)
+    // The settings that decide how an entry is executed. The members are replicated state, so they are not included.
+    private static string Describe(ShardPlan shard)
     {
-        if (group.Definition.IsEntity)
+        if (shard.Definition.IsEntity)
         {
-            return $"entity {group.Definition.Name} with {group.Durability}";
+            return $"entity {shard.Definition.Name}";
         }
 
         // The machine's first version, so that programs without the newer ones accept this text. Versions has the newer ones.
-        var machine = group.Machine.Definition.AsOf(MachineDefinition.FirstVersion);
-        var settings = machine.Settings.Select(setting => $"{setting.Name}: {group.Settings[setting.Name].ToString()}");
-        return $"machine {machine.Name} {{{string.Join(", ", settings)}}} of {DescribeOperations(machine)} with {group.Durability}";
+        var machine = shard.Definition.AsOf(MachineDefinition.FirstVersion);
+        var settings = machine.Settings.Select(setting => $"{setting.Name}: {shard.Settings[setting.Name].ToString()}");
+        return $"machine {machine.Name} {{{string.Join(", ", settings)}}} of {DescribeOperations(machine)}";
     }
 
     private static string DescribeOperations(MachineDefinition machine) => string.Join(

@@ -123,8 +123,8 @@ internal sealed record ServerOptions
     public int MemoryFullPercent { get; init; } = DefaultMemoryFullPercent;
 
     [Flag("state-on-disk", "WHEN", Page = "docs/operate/sizing.md")]
-    [Description("When a replica of kv, entities or log moves its state to disk: auto, always or never. With auto, the largest one "
-        + "moves when the states of its server take a fifth of .NET's limit")]
+    [Description("When a replica of entities, kv, log, queues, schedules or workflows moves to disk: auto, always or never. With auto, the "
+        + "largest one moves when the states of its server take a fifth of .NET's limit")]
     public StateOnDisk StateOnDisk { get; init; }
 
     [Flag("checkpoints", "DIR", Form = ValueForm.Path, Default = "`checkpoints` below `--data` for `all`; else none",

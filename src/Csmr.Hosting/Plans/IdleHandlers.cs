@@ -13,8 +13,8 @@ internal static class IdleHandlers
 
     public static void Warn(Plan plan, TextWriter warnings)
     {
-        var builds = plan.Groups.Where(static group => group.Build is not null).DistinctBy(static group => group.Build)
-            .Select(static group => Build.Find(group.Machine)!);
+        var builds = plan.Groups.Where(static group => group.Build is not null).SelectMany(static group => group.Shards)
+            .Select(static shard => Build.Find(shard.Machine)!).DistinctBy(static build => build.Id);
         foreach (var build in builds.Where(static build => HasHandler(Path.Combine(build.Folder, build.Root))))
         {
             warnings.WriteLine(

@@ -23,8 +23,10 @@ internal static class PlanReader
     /// <param name="program">The user's program; null for the server that ships with CSMR.</param>
     /// <param name="data">The value of <c>--data</c>; null for a server without replicas.</param>
     /// <param name="hasAllNodes">Whether all replicas have their data there.</param>
+    /// <param name="classes">The groups of the classes, if there is no manifest; null to take all classes for new.</param>
     /// <exception cref="StartException">There is no manifest, or it has errors. The message contains one error in each line.</exception>
-    public static Plan Read(string? path, TextWriter warnings, UserProgram? program, string? data, bool hasAllNodes)
+    public static Plan Read(
+        string? path, TextWriter warnings, UserProgram? program, string? data, bool hasAllNodes, ClassGroups? classes = null)
     {
         // The check may have become stricter since a build has first run. Its group must go on. A gateway cannot know of that, and
         // a replica with a new disk learns it from its group.
@@ -32,7 +34,8 @@ internal static class PlanReader
             || (Build.Find(entity) is { } build && BuildStore.HasStarted(data, build));
 
         path ??= program is null ? null : UserProgram.Manifest;
-        var (source, what) = path is null && program is not null ? Describe(program, Excuses) : Open(FindFile(path), program, Excuses);
+        var isOfClasses = path is null && program is not null;
+        var (source, what) = isOfClasses ? Describe(program!, classes, Excuses) : Open(FindFile(path), program, Excuses);
         var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
         if (result.Plan is not { } plan)
         {
@@ -45,9 +48,18 @@ internal static class PlanReader
             warnings.WriteLine(finding);
         }
 
-        var groups = plan.Groups.Select(
-            group => AddBuild(group, data) with { IsCalledByWorkflows = plan.IsCalledByWorkflows(group.Service) });
-        return plan with { Groups = [.. groups], IsOfClasses = path is null && program is not null };
+        var groups = plan.Groups.Select(group => GroupBuilds.Add(group, data) with
+        {
+            Shards = [.. group.Shards.Select(shard => shard with { IsCalledByWorkflows = plan.IsCalledByWorkflows(shard.Service) })],
+        });
+        plan = plan with { Groups = [.. groups], IsOfClasses = isOfClasses };
+        if (!isOfClasses || classes is null)
+        {
+            return plan;
+        }
+
+        ClassGroups.WarnOfWishes(plan, warnings);
+        return classes.MarkAssumed(plan);
     }
 
     /// <summary>The installed server has the samples beside its program.</summary>
@@ -61,7 +73,7 @@ internal static class PlanReader
         ? (ManifestSources.FromFile(file, () => program?.Assemblies ?? [], excuses), $"the manifest '{file}'")
         : throw new StartException(StartException.Usage, $"there is no manifest '{file}'. Set another one with --manifest");
 
-    private static (ManifestSource Source, string What) Describe(UserProgram program, Excuse excuses)
+    private static (ManifestSource Source, string What) Describe(UserProgram program, ClassGroups? classes, Excuse excuses)
     {
         var entities = program.Assemblies.SelectMany(MachineAssemblies.ListEntities).ToArray();
         if (entities.Length == 0)
@@ -73,7 +85,8 @@ internal static class PlanReader
         {
             // The author has no manifest whose lines a finding could name.
             _ = ShippedMachines.Catalog.With(entities.Select(entity => MachineAssemblies.GetEntity(entity, excuses)));
-            var text = ManifestSources.WriteDefault(program.Name, entities, program.Assemblies);
+            var stored = classes?.Read([.. entities.Select(EntityType.GetName)]);
+            var text = ManifestSources.WriteDefault(program.Name, entities, program.Assemblies, stored);
             return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
         }
         catch (MachineCatalogException flaw)
@@ -81,33 +94,6 @@ internal static class PlanReader
             throw new StartException(StartException.Usage, flaw.Message, flaw);
         }
     }
-
-    private static GroupPlan AddBuild(GroupPlan group, string? data)
-    {
-        if (FindBuild(group.Machine) is not { } build)
-        {
-            return group;
-        }
-
-        return group with
-        {
-            Build = build.Id,
-            EarlierBuild = build.EarlierId,
-            BuildRefusal = FindRefusal(group, build, data),
-            BuildLevel = build.Needs.Level,
-            BuildLevelCause = build.Needs.Member,
-        };
-    }
-
-    private static string? FindRefusal(GroupPlan group, Build build, string? data) =>
-        data is not null && group.Machine is EntityType { Code.HasErrors: true } entity && !BuildStore.HasRun(data, build, group.Id)
-            ? entity.Code.Findings[0].ToString()
-            : null;
-
-    private static Build? FindBuild(IStateMachineType machine) => machine.Definition.IsPartOfPlatform ? null : Build.Find(machine)
-        ?? throw new StartException(
-            StartException.Usage,
-            $"machine '{machine.Definition.Name}' has no file that the server could keep. Publish the program without PublishSingleFile");
 
     /// <summary>
     /// Finds the sample in the repository of the working directory, or in the repository in which this program was built.

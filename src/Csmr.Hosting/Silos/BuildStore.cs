@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Hosting.Options;
 using Csmr.Replication.Machine;
@@ -26,7 +28,8 @@ internal sealed class BuildStore
     private readonly Action<string> _warn;
     private readonly IReadOnlyCollection<string> _replaced;
     private readonly Dictionary<string, GroupRecord> _groups;
-    private readonly Dictionary<GroupId, GroupBuilds> _running = [];
+    private readonly Dictionary<GroupId, StoredBuilds> _running = [];
+    private readonly HashSet<string> _copied = [];
     private readonly Dictionary<(string Root, string Id), System.Reflection.Assembly?> _loaded = [];
 
     /// <summary>Stores the running builds of a plan.</summary>
@@ -45,7 +48,7 @@ internal sealed class BuildStore
         foreach (var group in plan.Groups.Where(static group => group.Build is not null))
         {
             hasNews |= Start(group, level, executes(group));
-            _running[group.Id] = new GroupBuilds(this, group);
+            _running[group.Id] = new StoredBuilds(this, group);
         }
 
         try
@@ -109,8 +112,6 @@ internal sealed class BuildStore
     /// <summary>Returns whether the group gets a build or a setting that must be on the disk before it runs.</summary>
     private bool Start(GroupPlan group, int level, bool executes)
     {
-        var build = Build.Find(group.Machine)!;
-        (group.Machine as EntityType)?.Warn = _warn;
         var before = _groups.GetValueOrDefault(group.Id.Name) ?? new GroupRecord(KeptBuilds.None, []);
         if (executes && before.Kept.Ids is [.., var last] && !IsReplaced(before, last) && before.Code[last].FindOtherOrder() is { } order)
         {
@@ -121,31 +122,51 @@ internal sealed class BuildStore
                 + $"To change the order of build {last}, see docs/operate/builds.md");
         }
 
-        var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
         if (before.Kept is { IsReleased: true, Ids: [_, ..] } or { Ids: [_] })
         {
             before.Code[before.Kept.Ids[^1]].HasRun = true;
         }
 
-        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id)
+        var (id, earlierId) = (group.Build!, group.EarlierBuild!);
+        var code = Keep(group) with
         {
             IsRefused = group.BuildRefusal is not null,
-            HasRun = before.Code.GetValueOrDefault(build.Id)?.HasRun ?? false,
+            HasRun = before.Code.GetValueOrDefault(id)?.HasRun ?? false,
         };
         var former = executes ? before.Kept : before.Kept.Release();
-        var kept = former.Start(build.Id, build.EarlierId, level);
-        Copy(build, build.Id, build.Files);
-        if (build.EarlierId != build.Id && kept.Ids.Contains(build.EarlierId))
+        var kept = former.Start(id, earlierId, level);
+        if (earlierId != id && kept.Ids.Contains(earlierId) && Build.Find(group.Shards[0].Machine) is { } build)
         {
-            Copy(build, build.EarlierId, build.EarlierFiles);
+            Copy(build, earlierId, build.EarlierFiles);
         }
 
         // G9: two builds have one earlier id if they differ in a library that it does not cover. It stays with the first of them.
-        var stays = executes && KeptBuilds.MaySwitch(level) && !IsReplaced(before, build.EarlierId);
-        var earlier = stays && before.Code.GetValueOrDefault(build.EarlierId) is { } first && first.IsOtherThan(build) ? first : code;
-        Set(group.Id, kept, new(before.Code) { [build.EarlierId] = earlier, [build.Id] = code });
+        var stays = executes && KeptBuilds.MaySwitch(level) && !IsReplaced(before, earlierId);
+        var earlier = stays && before.Code.GetValueOrDefault(earlierId) is { } first && first.IsOtherThan(id) ? first : code;
+        Set(group.Id, kept, new(before.Code) { [earlierId] = earlier, [id] = code });
         return !kept.Ids.SequenceEqual(former.Ids) || kept.First != former.First
-            || JsonSerializer.Serialize(code) != JsonSerializer.Serialize(before.Code.GetValueOrDefault(build.Id));
+            || JsonSerializer.Serialize(code) != JsonSerializer.Serialize(before.Code.GetValueOrDefault(id));
+    }
+
+    /// <summary>Copies the files of a group's running build, and says how to load them.</summary>
+    private CodeRecord Keep(GroupPlan group)
+    {
+        var shards = group.Shards.ToDictionary(static shard => shard.Id.Name, Keep);
+        var order = shards.Values.Select(static code => code.TextOrder).FirstOrDefault(static one => one is not null);
+        return group.IsShared ? new CodeRecord(Root: "", Settings: [], order, group.Build) { Shards = shards } : shards[group.Id.Name];
+    }
+
+    private CodeRecord Keep(ShardPlan shard)
+    {
+        var build = Build.Find(shard.Machine)!;
+        (shard.Machine as EntityType)?.Warn = _warn;
+        if (_copied.Add(build.Id))
+        {
+            Copy(build, build.Id, build.Files);
+        }
+
+        var settings = shard.Definition.Settings.ToDictionary(static one => one.Name, one => shard.Settings[one.Name].ToString());
+        return new CodeRecord(build.Root, settings, build.TextOrder, build.Id) { Machine = shard.Definition.Name };
     }
 
     private bool IsReplaced(GroupRecord group, string id) =>
@@ -180,7 +201,8 @@ internal sealed class BuildStore
     {
         DurableFile.Replace(IndexPath, file => JsonSerializer.Serialize(file, _groups, Readable));
         var kept = _groups.Values
-            .SelectMany(static group => group.Code.Values.Select(static code => code.PrintedId).Concat(group.Kept.Ids))
+            .SelectMany(static group => group.Code.Values.SelectMany(static code => code.Parts).Select(static code => code.PrintedId)
+                .Concat(group.Kept.Ids))
             .ToHashSet();
         foreach (var folder in Directory.GetDirectories(_folder).Where(folder => !kept.Contains(Path.GetFileName(folder))))
         {
@@ -190,17 +212,37 @@ internal sealed class BuildStore
 
     private MachineBuild? Load(GroupPlan group, string id)
     {
-        var running = Build.Find(group.Machine)!;
-        var code = _groups[group.Id.Name].Code.GetValueOrDefault(id);
-        if (id == running.Id || IsReplaced(_groups[group.Id.Name], id)
-            || (id == running.EarlierId && !running.HasLibraryOfServer && code?.IsOtherThan(running) != true))
+        var record = _groups[group.Id.Name];
+        var code = record.Code.GetValueOrDefault(id);
+        var isReplaced = IsReplaced(record, id);
+        var isEarlierId = id == group.EarlierBuild && !Build.Find(group.Shards[0].Machine)!.HasLibraryOfServer
+            && code?.IsOtherThan(group.Build!) != true;
+        if (id == group.Build || isEarlierId || (isReplaced && code is null))
         {
-            return new MachineBuild(id, group.Machine, group.Settings);
+            return GroupCode.Of(group) with { Id = id };
         }
 
         if (code is null)
         {
             return null;
+        }
+
+        // A replaced build keeps its shards, because they are replicated state.
+        var stored = code.Shards ?? new() { [group.Id.Name] = code };
+        var shards = stored.Select(
+            one => Load(group, new GroupId(one.Key), one.Value, code.Shards is null ? id : one.Value.PrintedId!, isReplaced))
+            .OfType<ShardCode>().ToArray();
+        return shards.Length < stored.Count ? null
+            : new MachineBuild(id, shards[0].Type, shards[0].Settings) { Shards = code.Shards is null ? [] : shards };
+    }
+
+    private ShardCode? Load(GroupPlan group, GroupId shard, CodeRecord code, string id, bool isReplaced)
+    {
+        var planned = group.Shards.FirstOrDefault(one => one.Service == ShardPlan.GetService(shard.Name));
+        var running = Build.Find((planned ?? group.Shards[0]).Machine)!;
+        if (planned is not null && (isReplaced || _replaced.Contains(id) || id == running.Id))
+        {
+            return new ShardCode(shard, planned.Machine, planned.Settings);
         }
 
         if (code.FindOtherOrder() is { } order)
@@ -213,11 +255,11 @@ internal sealed class BuildStore
         try
         {
             var assembly = _loaded[(root, id)] = _loaded.GetValueOrDefault((root, id)) ?? running.LoadKept(root, id, code.PrintedId);
-            var type = MachineAssemblies.Find([assembly], group.Definition.Name, excuses: static _ => true)
+            var type = MachineAssemblies.Find([assembly], code.Machine ?? planned?.Definition.Name ?? shard.Name, excuses: static _ => true)
                 ?? throw new MachineCatalogException("It lacks the machine.");
             (type as EntityType)?.Warn = _warn;
             var given = type.Definition.Settings.ToDictionary(static one => one.Name, one => Parse(one.Type, code.Settings[one.Name]));
-            return new MachineBuild(id, type, new MachineSettings(type.Definition, given));
+            return new ShardCode(shard, type, new MachineSettings(type.Definition, given));
         }
         catch (Exception cause)
             when (cause is IOException or BadImageFormatException or MachineCatalogException or UnauthorizedAccessException)
@@ -247,7 +289,16 @@ internal sealed class BuildStore
         /// <summary>Whether the group is known to have run it.</summary>
         public bool HasRun { get; set; }
 
-        public bool IsOtherThan(Build build) => PrintedId is not null && PrintedId != build.Id;
+        /// <summary>The name of the machine; null in the records of earlier releases.</summary>
+        public string? Machine { get; init; }
+
+        /// <summary>For a shared group: the code of each shard, in their order. The record itself then has no files.</summary>
+        public Dictionary<string, CodeRecord>? Shards { get; init; }
+
+        [JsonIgnore]
+        public IEnumerable<CodeRecord> Parts => Shards?.Values ?? (IEnumerable<CodeRecord>)[this];
+
+        public bool IsOtherThan(string id) => PrintedId is not null && PrintedId != id;
 
         public string? FindOtherOrder() => TextOrder == TextOrders.OfServer ? null : TextOrder;
     }
@@ -256,10 +307,11 @@ internal sealed class BuildStore
     {
         // The earlier id does not cover each library. If this release has stored it, the other id tells whether the files are the same.
         public IEnumerable<CodeRecord> Find(Build build) => Code
-            .Where(one => one.Value.PrintedId is { } id ? build.HasId(id) : one.Key == build.EarlierId).Select(static one => one.Value);
+            .Where(one => one.Value.Parts.Any(part => part.PrintedId is { } id ? build.HasId(id) : one.Key == build.EarlierId))
+            .Select(static one => one.Value);
     }
 
-    private sealed class GroupBuilds(BuildStore store, GroupPlan group) : IBuilds
+    private sealed class StoredBuilds(BuildStore store, GroupPlan group) : IBuilds
     {
         private readonly Dictionary<string, MachineBuild?> _found = [];
         private volatile KeptBuilds _kept = store._groups[group.Id.Name].Kept;
@@ -291,7 +343,9 @@ internal sealed class BuildStore
                 {
                     _kept = _kept.Release();
                     _awaitsSnapshot = false;
-                    store._groups[group.Id.Name].Find(Build.Find(group.Machine)!).ToList().ForEach(static code => code.IsRefused = false);
+                    var record = store._groups[group.Id.Name];
+                    group.Shards.SelectMany(shard => record.Find(Build.Find(shard.Machine)!)).ToList()
+                        .ForEach(static code => code.IsRefused = false);
                     store.Set(group.Id, _kept, store._groups[group.Id.Name].Code);
                     store.Save();
                 }

@@ -13,16 +13,16 @@ internal static class FormedGroupsFile
     public static FormedGroups Open(string directory)
     {
         var path = Path.Combine(directory, "formed.json");
-        return new FormedGroups(ReadNumbers(path), groups => DurableFile.Replace(path, file => JsonSerializer.Serialize(file, groups)));
+        return new FormedGroups(Read<long>(path), groups => DurableFile.Replace(path, file => JsonSerializer.Serialize(file, groups)));
     }
 
-    /// <summary>Reads a file with a number for each group; none if it is missing.</summary>
+    /// <summary>Reads a file with a value for each name; none if it is missing.</summary>
     /// <exception cref="StartException">The file is damaged.</exception>
-    public static Dictionary<string, long> ReadNumbers(string path)
+    public static Dictionary<string, T> Read<T>(string path)
     {
         try
         {
-            return File.Exists(path) ? JsonSerializer.Deserialize<Dictionary<string, long>>(File.ReadAllText(path)) ?? [] : [];
+            return File.Exists(path) ? JsonSerializer.Deserialize<Dictionary<string, T>>(File.ReadAllText(path)) ?? [] : [];
         }
         catch (JsonException cause)
         {

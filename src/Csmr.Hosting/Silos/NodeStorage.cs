@@ -52,6 +52,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             OnReplicaFormed = OnReplicaFormed,
             Formed = () => _formed,
             Removed = () => _removed,
+            Moves = () => _terms?.Moves,
             Disk = () => _history,
             MeasureDisk = MeasureDisk,
             Level = () => _journal?.Level,
@@ -190,7 +191,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
     {
         foreach (var group in settings.Plan.Groups)
         {
-            journal.Level.Raise(LevelRaise.ReadAgreed(journal.Peek(group.Id), group.Machine.Definition));
+            journal.Level.Raise(LevelRaise.ReadAgreed(journal.Peek(group.Id), group.Definition));
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class RemovedGroups : IRemovedGroups
         _plan = plan;
         _parked = parked;
         _path = Path.Combine(directory, "dropped.json");
-        _drops = FormedGroupsFile.ReadNumbers(_path).ToImmutableDictionary(StringComparer.Ordinal);
+        _drops = FormedGroupsFile.Read<long>(_path).ToImmutableDictionary(StringComparer.Ordinal);
         _stored = [.. parked.List().Select(LaneRecords.GetGroup)];
         Array.ForEach(ListLanes(group => !IsRemoved(group)), parked.BringBack);
     }
@@ -50,9 +50,16 @@ internal sealed class RemovedGroups : IRemovedGroups
 
     public GroupId[] ListKnown()
     {
-        var names = Formed.Names.Concat(Properties.Groups).Concat(_drops.Keys);
+        var names = Formed.Names.Concat(Properties.ListShards().Select(static one => one.Group.Name)).Concat(_drops.Keys);
         return [.. names.Select(static name => new GroupId(name)).Union(_stored).Where(IsRemoved)];
     }
+
+    public Dictionary<string, string[]> ListShared() => Properties.ListShards()
+        .Where(one => _plan.Shard(one.Shard) is null && _plan.Group(one.Group) is { IsRetired: false })
+        .GroupBy(static one => ShardPlan.GetService(one.Shard.Name), static one => one.Group.Name)
+        .ToDictionary(static service => service.Key, static service => service.ToArray());
+
+    public void ForgetShards(string service) => Properties.RemoveShards(service);
 
     /// <summary>Reads the records of a group that has not recovered.</summary>
     public IReadOnlyList<JournalRecord> Read(GroupId group)

@@ -182,7 +182,10 @@ internal static class SiloPlanner
 
         var kept = (Directory.Exists(data) ? Directory.GetDirectories(data) : [])
             .Where(directory => GroupPropertiesFile.BelongsTo(directory, cluster))
-            .ToDictionary(static directory => Path.GetFileName(directory), static directory => new GroupPropertiesFile(directory).Groups, StringComparer.Ordinal);
+            .ToDictionary(
+                static directory => Path.GetFileName(directory),
+                static directory => new GroupPropertiesFile(directory).ListShards().Select(static one => one.Group.Name).Distinct(),
+                StringComparer.Ordinal);
         foreach (var group in plan.Groups.Where(static group => group.Durability != Durability.Memory))
         {
             var nodes = kept.Where(node => node.Value.Contains(group.Id.Name)).Select(static node => node.Key).Order(StringComparer.Ordinal).ToArray();

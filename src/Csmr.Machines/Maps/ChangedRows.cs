@@ -2,10 +2,11 @@ namespace Csmr.Machines.Maps;
 
 /// <summary>Changes over rows that never change. A read asks the changes first.</summary>
 /// <remarks>
-/// These layers form a chain. The top one is in memory and takes the writes. Below it may be the changes that were spilled to disk, those
-/// of a snapshot that is being written, and those of failed ones. The last layer rests on the rows of the tables, or on nothing.
+/// These layers form a chain. The top one is the memtable: it is in memory and takes the writes. Below it may be the changes that were
+/// spilled to disk, those of a snapshot that is being written, and those of failed ones. The last layer rests on the rows of the tables,
+/// or on nothing.
 /// </remarks>
-/// <param name="changes">New rows, and marks for the deleted rows of <paramref name="below"/>.</param>
+/// <param name="changes">New rows, and tombstones for the deleted rows of <paramref name="below"/>.</param>
 /// <param name="below">Null if all rows are among the changes.</param>
 public sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISortedRows
 {
@@ -79,7 +80,7 @@ public sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISortedRo
         return Spilled is null && changes.IsEmpty ? older : SkipDeleted(Merge(Own.List(from, to, isDescending), older, isDescending ? -1 : 1));
     }
 
-    /// <summary>Lists what all layers change in <see cref="Bottom"/>, with the marks of deleted rows.</summary>
+    /// <summary>Lists what all layers change in <see cref="Bottom"/>, with the tombstones.</summary>
     public IEnumerable<MapRow> ListChanges(byte[] from) =>
         Earlier is { } earlier ? Merge(Own.List(from), earlier.ListChanges(Larger(from, Floor)), direction: 1) : Own.List(from);
 

@@ -18,9 +18,9 @@ public interface IMapTables
     /// <summary>
     /// TB11: takes changes out of the memory before a snapshot does. They are part of no snapshot. It waits while the disk is full.
     /// </summary>
-    /// <param name="changes">With the marks of deleted rows.</param>
+    /// <param name="changes">With their tombstones.</param>
     /// <param name="earlier">The last result for the same map; null if the changes must not be added to that.</param>
-    /// <returns>Rows that list and find the marks too, and whether they include the earlier ones.</returns>
+    /// <returns>Rows that list and find the tombstones too, and whether they include the earlier ones.</returns>
     (IRowsOnDisk Rows, bool HasEarlier) Spill(RowPages changes, IRowsOnDisk? earlier);
 
     /// <summary>A scan has passed so many deleted rows in a row, which no snapshot has written yet. No answer depends on this.</summary>
@@ -54,6 +54,14 @@ public interface IStoredStateMachine : IStreamedStateMachine
     /// <summary>The size of the rows of all maps in its snapshots, wherever they are. Indexes do not count.</summary>
     /// <remarks>Each machine must give it. The default only lets the assemblies of release 1.3.0 load.</remarks>
     long RowBytes => 0;
+
+    /// <summary>ER4: whether it still has rows that no call sees any more. Its leader is removing them.</summary>
+    bool HasPurgedRows => false;
+
+    /// <summary>Tells the level of its group, when it is made and after each raise. That decides which maps a head may name.</summary>
+    void NoteLevel(int level)
+    {
+    }
 
     /// <summary>Freezes all maps, and then captures the state for a head (<see cref="MapCodec"/>).</summary>
     IStateView CaptureHead();

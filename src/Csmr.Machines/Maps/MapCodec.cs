@@ -13,6 +13,8 @@ public static class MapCodec
 
     public static bool IsHead(this WireReader reader) => reader.FindTables()?.FindMap is not null;
 
+    public static bool IsHead(this IBufferWriter<byte> output) => output is IHeadOutput { Maps: not null };
+
     /// <summary>Writes the number of rows. Returns whether the caller must write the rows behind it.</summary>
     /// <param name="map">The map.</param>
     /// <param name="writer">Gets the bytes.</param>
@@ -28,7 +30,7 @@ public static class MapCodec
 
         if (map.Count > 0)
         {
-            Invariant.Require(map.ChangedBytes == 0 && map.Frozen is not null, "TB2");
+            Invariant.Require(map is { ChangedBytes: 0, Frozen: not null, StaysInMemory: false }, "TB2");
             writer.VarUInt((ulong)map.Bytes);
             writer.VarUInt(maps.Add(map, isDerived));
         }

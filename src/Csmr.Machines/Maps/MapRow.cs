@@ -2,7 +2,7 @@ namespace Csmr.Machines.Maps;
 
 /// <summary>A row of a map. Its memory is valid only until the map changes.</summary>
 /// <param name="Key">Rows are sorted by these bytes.</param>
-/// <param name="Version">A positive number; <see cref="Deleted"/> in the mark for a deleted row.</param>
+/// <param name="Version">A positive number; <see cref="Deleted"/> in a tombstone, which hides the row of a lower layer.</param>
 /// <param name="Value">The value.</param>
 public readonly record struct MapRow(ReadOnlyMemory<byte> Key, long Version, ReadOnlyMemory<byte> Value)
 {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Csmr.Machines.Maps;
 
@@ -11,8 +12,12 @@ namespace Csmr.Machines.Maps;
 public sealed class RowPage(object owner)
 {
     private const int StepBytes = 256;
+    private const int MarkCount = 8;
 
     private byte[] _bytes = [];
+
+    // Ascending positions at which a search may begin. Each is that of a row, or the end. They only need to be spread evenly for speed.
+    private Marks _marks;
 
     /// <summary>Identifies the map that may change the page. Other maps must copy it first.</summary>
     public object Owner { get; } = owner;
@@ -21,8 +26,12 @@ public sealed class RowPage(object owner)
     public int Length { get; private set; }
 
     /// <summary>Copies the rows from a position on, for another owner.</summary>
-    public RowPage CopyFor(object owner, int from = 0) =>
-        new(owner) { _bytes = _bytes.AsSpan(from, Length - from).ToArray(), Length = Length - from };
+    public RowPage CopyFor(object owner, int from = 0)
+    {
+        var copy = new RowPage(owner) { _bytes = _bytes.AsSpan(from, Length - from).ToArray(), Length = Length - from };
+        copy.SpreadMarks();
+        return copy;
+    }
 
     /// <summary>Finds a row.</summary>
     /// <param name="key">Its key.</param>
@@ -30,14 +39,10 @@ public sealed class RowPage(object owner)
     /// <returns>Whether the row exists.</returns>
     public bool Find(ReadOnlySpan<byte> key, out int position)
     {
-        position = 0;
+        position = FindMark(key);
         while (position < Length)
         {
-            var at = position;
-            var contentBytes = (int)ReadNumber(ref at);
-            var next = at + contentBytes;
-            var keyBytes = (int)ReadNumber(ref at);
-            var order = _bytes.AsSpan(at, keyBytes).SequenceCompareTo(key);
+            var order = Compare(position, key, out var next);
             if (order >= 0)
             {
                 return order == 0;
@@ -81,8 +86,13 @@ public sealed class RowPage(object owner)
     /// <param name="value">The value.</param>
     public void Write(int position, int end, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
+        var before = _bytes;
         Resize(position, end, MeasureRow(key, version, value));
         Fill(position, key, version, value);
+        if (_bytes != before)
+        {
+            SpreadMarks();
+        }
     }
 
     /// <summary>Writes a row behind the others. The array never shrinks, so this suits a page that is filled again and again.</summary>
@@ -100,7 +110,11 @@ public sealed class RowPage(object owner)
     }
 
     /// <summary>Removes all rows, and keeps the array.</summary>
-    public void Clear() => Length = 0;
+    public void Clear()
+    {
+        Length = 0;
+        _marks = default;
+    }
 
     /// <summary>Computes the bytes that a row takes.</summary>
     public static int MeasureRow(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
@@ -136,6 +150,7 @@ public sealed class RowPage(object owner)
         var right = CopyFor(Owner, position);
         _bytes = _bytes.AsSpan(0, position).ToArray();
         Length = position;
+        SpreadMarks();
         return right;
     }
 
@@ -143,6 +158,46 @@ public sealed class RowPage(object owner)
         NumberBytes((ulong)key.Length) + key.Length + NumberBytes((ulong)version) + value.Length;
 
     private static int NumberBytes(ulong number) => (BitOperations.Log2(number | 1) / 7) + 1;
+
+    // Returns the last mark whose row is not behind the key, or the start of the page.
+    private int FindMark(ReadOnlySpan<byte> key)
+    {
+        var found = 0;
+        for (var step = MarkCount / 2; step > 0; step /= 2)
+        {
+            var position = _marks[found + step];
+            if (position < Length && Compare(position, key, out _) <= 0)
+            {
+                found += step;
+            }
+        }
+
+        return _marks[found];
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Compare(int position, ReadOnlySpan<byte> key, out int next)
+    {
+        var contentBytes = (int)ReadNumber(ref position);
+        next = position + contentBytes;
+        var keyBytes = (int)ReadNumber(ref position);
+        return _bytes.AsSpan(position, keyBytes).SequenceCompareTo(key);
+    }
+
+    // It visits each row, so it runs only when all rows are copied anyway.
+    private void SpreadMarks()
+    {
+        var position = 0;
+        for (var mark = 1; mark < MarkCount; mark++)
+        {
+            while (position < Length / MarkCount * mark)
+            {
+                position = Next(position);
+            }
+
+            _marks[mark] = position;
+        }
+    }
 
     private void Fill(int at, ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
@@ -180,6 +235,11 @@ public sealed class RowPage(object owner)
     private void Resize(int position, int end, int count)
     {
         var length = Length - (end - position) + count;
+        if (length == Length)
+        {
+            return;
+        }
+
         var target = _bytes;
         var rounded = (length + StepBytes - 1) / StepBytes * StepBytes;
         if (length > _bytes.Length || rounded < _bytes.Length / 2)
@@ -189,7 +249,21 @@ public sealed class RowPage(object owner)
         }
 
         _bytes.AsSpan(end, Length - end).CopyTo(target.AsSpan(position + count));
+        foreach (ref var mark in _marks)
+        {
+            if (mark > position)
+            {
+                mark = mark < end ? position : mark + length - Length;
+            }
+        }
+
         _bytes = target;
         Length = length;
+    }
+
+    [InlineArray(MarkCount)]
+    private struct Marks
+    {
+        private int _first;
     }
 }

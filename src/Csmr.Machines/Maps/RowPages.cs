@@ -34,25 +34,30 @@ public sealed partial class RowPages : ISortedRows
         return new RowPages { _pages = _pages.Copy(), _large = _large.Copy(), Bytes = Bytes };
     }
 
-    public bool TryGet(byte[] key, out MapRow row)
-    {
-        if (_pages.TryFloor(key, out _, out var page) && page.Find(key, out var position))
-        {
-            row = Read(page, position, out _);
-            return true;
-        }
+    /// <summary>Finds where a row is, or where it belongs.</summary>
+    public RowPlace Locate(byte[] key) => _pages.TryFloor(key, out var first, out var page)
+        ? new RowPlace(key, first, page, page.Find(key, out var position), position)
+        : new RowPlace(key, new ByteKey([]), Empty, HasRow: false, Position: 0);
 
-        row = default;
-        return false;
+    public bool TryGet(byte[] key, out MapRow row) => TryGet(Locate(key), out row);
+
+    public bool TryGet(in RowPlace place, out MapRow row)
+    {
+        row = place.HasRow ? Read(place.Page, place.Position, out _) : default;
+        return place.HasRow;
     }
 
     /// <summary>Adds or replaces a row. The two arrays must not change afterwards.</summary>
     /// <returns>The replaced row, of which only the version and the size are still valid; null if there was none.</returns>
-    public MapRow? Set(byte[] key, long version, byte[] value)
+    public MapRow? Set(byte[] key, long version, byte[] value) => Set(Locate(key), version, value);
+
+    /// <inheritdoc cref="Set(byte[], long, byte[])"/>
+    public MapRow? Set(in RowPlace place, long version, byte[] value)
     {
-        var page = _pages.TryFloor(key, out var first, out var found) ? Own(first, found) : Own(new ByteKey([]), Empty);
-        var next = 0;
-        var replaced = page.Find(key, out var position) ? Forget(key, page, position, out next) : (MapRow?)null;
+        var (key, first, found, hasRow, position) = place;
+        var page = Own(first, found);
+        var next = position;
+        var replaced = hasRow ? Forget(key, page, position, out next) : (MapRow?)null;
         Bytes += MapRow.Measure(key.Length, value.Length);
         if (value.Length > PackedValueBytesMax)
         {
@@ -60,7 +65,7 @@ public sealed partial class RowPages : ISortedRows
             value = [];
         }
 
-        page.Write(position, replaced is null ? position : next, key, version, value);
+        page.Write(position, next, key, version, value);
         if (page.Length > PageBytesMax && SplitPosition(page, position) is var middle and > 0)
         {
             var right = page.SplitAt(middle);
@@ -70,7 +75,7 @@ public sealed partial class RowPages : ISortedRows
         return replaced;
     }
 
-    /// <summary>Removes a row, and returns it as <see cref="Set"/> does.</summary>
+    /// <summary>Removes a row, and returns it as <see cref="Set(byte[], long, byte[])"/> does.</summary>
     public MapRow? Remove(byte[] key)
     {
         if (!_pages.TryFloor(key, out var first, out var page) || !page.Find(key, out var position))

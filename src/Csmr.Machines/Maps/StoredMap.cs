@@ -55,8 +55,11 @@ public sealed class StoredMap
     /// <summary>The rows at the last <see cref="Freeze"/>; null if there were none.</summary>
     public FrozenRows? Frozen => _rows.Below;
 
+    /// <summary>Whether it never spills. A map that no head names must not: the next snapshot would delete its spilled rows.</summary>
+    public bool StaysInMemory { get; set; }
+
     /// <summary>Copies the map in constant time.</summary>
-    public StoredMap Copy() => new(_rows.Copy(), Count, Bytes);
+    public StoredMap Copy() => new(_rows.Copy(), Count, Bytes) { StaysInMemory = StaysInMemory };
 
     /// <summary>
     /// TB9: keeps a new copy readable for another thread, until the result is disposed. No snapshot moves its rows from now on.
@@ -89,23 +92,54 @@ public sealed class StoredMap
     /// <summary>The map must not change meanwhile, but its copies may.</summary>
     public IEnumerable<MapRow> List(byte[] from, byte[]? to = null, bool isDescending = false) => _rows.List(from, to, isDescending);
 
-    /// <summary>Adds or replaces a row. The two arrays must not change afterwards.</summary>
-    public void Set(byte[] key, long version, byte[] value)
+    /// <summary>Finds a row for a caller that reads it and then sets it. Both take only this lookup.</summary>
+    public FoundRow Find(byte[] key)
     {
-        var replaced = _rows.Changes.Set(key, version, value) ?? (_rows.TryGetBelow(key, out var older) ? older : default);
-        Note(1, MapRow.Measure(key.Length, value.Length));
-        if (!replaced.IsDeleted)
+        var place = _rows.Changes.Locate(key);
+        var isThere = _rows.Changes.TryGet(place, out var row) || _rows.TryGetBelow(key, out row);
+        return new FoundRow(place, isThere ? row : default);
+    }
+
+    /// <summary>Adds or replaces a row. The two arrays must not change afterwards.</summary>
+    public void Set(byte[] key, long version, byte[] value) => Set(Find(key), version, value);
+
+    /// <inheritdoc cref="Set(byte[], long, byte[])"/>
+    public void Set(in FoundRow found, long version, byte[] value)
+    {
+        _rows.Changes.Set(found.Place, version, value);
+        Note(1, MapRow.Measure(found.Place.Key.Length, value.Length));
+        if (!found.Row.IsDeleted)
         {
-            Note(-1, replaced.Bytes);
+            Note(-1, found.Row.Bytes);
         }
 
         SpillIfDue();
     }
 
-    /// <summary>Adds a row that the map lacks. It reads nothing from the disk.</summary>
-    public void Add(byte[] key, byte[] value)
+    /// <summary>Adds a number to the version of a row without a value, and returns the sum. A missing row stands for 0.</summary>
+    public long AddUp(byte[] key, long added)
     {
-        _rows.Changes.Set(key, MapRow.Plain, value);
+        var found = Find(key);
+        var sum = found.Row.Version + added;
+        if (sum > 0)
+        {
+            Set(found, sum, []);
+        }
+        else
+        {
+            Remove(key);
+        }
+
+        return sum;
+    }
+
+    /// <summary>Adds a row that the map lacks. It reads nothing from the disk.</summary>
+    public void Add(byte[] key, byte[] value) => Add(key, MapRow.Plain, value);
+
+    /// <inheritdoc cref="Add(byte[], byte[])"/>
+    public void Add(byte[] key, long version, byte[] value)
+    {
+        _rows.Changes.Set(key, version, value);
         Note(1, MapRow.Measure(key.Length, value.Length));
         SpillIfDue();
     }
@@ -133,6 +167,14 @@ public sealed class StoredMap
         SpillIfDue();
     }
 
+    /// <summary>Removes any row that the map has. It reads nothing from the disk, and takes a row there for an average one.</summary>
+    public void RemoveUnread(byte[] key)
+    {
+        var removed = Frozen is null ? _rows.Changes.Remove(key) : _rows.Changes.Set(key, MapRow.Deleted, []);
+        Note(-1, removed?.Bytes ?? (int)(Bytes / Count));
+        SpillIfDue();
+    }
+
     /// <summary>Removes all rows in front of a key. It reads nothing from the disk, so the caller must say how many they are.</summary>
     public void RemoveBelow(byte[] key, long count)
     {
@@ -143,7 +185,7 @@ public sealed class StoredMap
 
     private void SpillIfDue()
     {
-        if (_growth.Note(ChangedBytes) is { } tables)
+        if (!StaysInMemory && _growth.Note(ChangedBytes) is { } tables)
         {
             _rows = _rows.Spill(tables);
         }

@@ -17,6 +17,8 @@ public static class TextKeys
         return key.Length == text.Length ? key : Replace(key, First, Raised) ?? key;
     }
 
+    public static string Decode(ReadOnlyMemory<byte> key) => Encoding.UTF8.GetString(ToUtf8(key).Span);
+
     public static ReadOnlySpan<byte> FromUtf8(ReadOnlySpan<byte> utf8) => Replace(utf8, First, Raised) is { } key ? key : utf8;
 
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> key) => Replace(key.Span, Raised, First) is { } utf8 ? utf8 : key;

@@ -7,6 +7,9 @@ namespace Csmr.Machines.Messages;
 public interface IMessageSender : IUndoableStateMachine
 {
     Outbox Outbox { get; }
+
+    /// <summary>Its later calls whose last attempt has failed.</summary>
+    long FailingCalls { get; }
 }
 
 /// <summary>A machine that takes messages.</summary>
@@ -18,11 +21,4 @@ public interface IMessageReceiver : IStateMachine
 
     /// <summary>MS6: whether the messages and later calls of this log entry have used up its steps.</summary>
     bool IsBudgetUsed(in ApplyContext context) => false;
-}
-
-/// <summary>A machine that retries later calls that throw.</summary>
-public interface IRetryingMachine : IStateMachine
-{
-    /// <summary>The later calls whose last attempt has failed.</summary>
-    long FailingCalls { get; }
 }

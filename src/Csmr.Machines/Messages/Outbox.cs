@@ -1,7 +1,11 @@
+using Csmr.Machines.Maps;
+using Csmr.Machines.RowMachines;
+
 namespace Csmr.Machines.Messages;
 
 /// <summary>The waiting and the dead messages of a machine. Each belongs to its sender's key, even if that key has no state.</summary>
-public sealed class Outbox
+/// <remarks>A row is a message, under its sender and number. <see cref="OutboxKeys"/> has the lists of the index.</remarks>
+public sealed partial class Outbox
 {
     /// <summary>The code of the refusal of a call whose messages have no room (MS5).</summary>
     public const string Full = "outbox-full";
@@ -16,29 +20,23 @@ public sealed class Outbox
     // Two keys that answer each other have messages of nearly the same age. Without this, each would pass one message at a time.
     private const long OlderByMs = 1000;
 
-    private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _all = new();
-    private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _failed = new();
-    private OrderedMap<(OrderingKey OrderingKey, long Number), StoredMessage> _waiting = new();
-    private OrderedMap<(long DueAtMs, long Number, OrdinalKey Sender), StoredMessage> _firsts = new();
-    private OrderedMap<OrdinalKey, long> _bytesByKey = new();
+    private StoredMap _rows = new();
+    private RowIndex _index = new(new StoredMap());
     private long _bytes;
     private OutboxShares? _shares;
 
     public static Outcome NoRoom { get; } = Outcome.Refused(
         Full, "The sender's outbox is full. Nothing was changed. Try again later. 'csmr messages list' shows why messages wait.");
 
-    public int Count => _all.Count;
+    public long Count => _rows.Count;
 
-    /// <summary>About the memory of the messages, with their places in the lists.</summary>
-    public long HeldBytes => _bytes + (400L * Count);
-
-    public int WaitingCount => _waiting.Count;
+    public long WaitingCount { get; private set; }
 
     /// <summary>The earliest time at which a message is due; <see cref="long.MaxValue"/> if none waits.</summary>
-    public long DueAtMs => _firsts.TryFirst(out var first, out _) ? first.DueAtMs : long.MaxValue;
+    public long DueAtMs => WaitingCount == 0 ? long.MaxValue : _index.FindFirst(OutboxKeys.Turns).Number;
 
     /// <summary>The first waiting message of each ordering key, in the order in which they are due.</summary>
-    public IEnumerable<StoredMessage> Firsts => _firsts.All().Select(static pair => pair.Value);
+    public IEnumerable<StoredMessage> Firsts => ListTurns().Select(turn => Get(turn.OrderingKey.Sender, turn.Number));
 
     /// <summary>A user's machine may refuse with the same code. That stays an ordinary refusal.</summary>
     public static bool IsNoRoom(Outcome outcome) => outcome.Code == Full && outcome.Message == NoRoom.Message;
@@ -64,53 +62,32 @@ public sealed class Outbox
         .Any(share => HasOlder(share, receivedSentAtMs - OlderByMs));
 
     /// <summary>Copies it in constant time.</summary>
-    public Outbox Copy() => new()
-    {
-        _all = _all.Copy(),
-        _failed = _failed.Copy(),
-        _waiting = _waiting.Copy(),
-        _firsts = _firsts.Copy(),
-        _bytesByKey = _bytesByKey.Copy(),
-        _bytes = _bytes,
-    };
+    public Outbox Copy() =>
+        new() { _rows = _rows.Copy(), _index = _index.Copy(), _bytes = _bytes, WaitingCount = WaitingCount, _shares = _shares?.Copy() };
 
-    public StoredMessage? Find(string sender, long number) => _all.TryGet((sender, number), out var message) ? message : null;
+    public StoredMessage? Find(string sender, long number) =>
+        _rows.TryGet(OutboxKeys.Row(sender, number), out var row) ? Unpack(sender, row) : null;
 
     /// <summary>Lists the messages behind a place, by sender and number.</summary>
     public IEnumerable<StoredMessage> ListAfter(string sender, long number) =>
-        _all.From((sender, number + 1)).Select(static pair => pair.Value);
+        _rows.List(OutboxKeys.Row(sender, number + 1)).Select(static row => Unpack(new SortKeyReader(row.Key).Text(), row));
 
-    /// <summary>Lists those of them that are dead, or wait for a retry.</summary>
-    public IEnumerable<StoredMessage> ListFailedAfter(string sender, long number) =>
-        _failed.From((sender, number + 1)).Select(static pair => pair.Value);
+    /// <summary>Lists the messages of one sender that have higher numbers than a given one.</summary>
+    public IEnumerable<StoredMessage> ListOf(string sender, long after = 0) => CountBytes(sender) == 0 ? []
+        : _rows.List(OutboxKeys.Row(sender, after + 1), OutboxKeys.Row(sender, long.MaxValue)).Select(row => Unpack(sender, row));
 
-    /// <summary>Lists those of them that are the first waiting one of their ordering key.</summary>
-    public IEnumerable<StoredMessage> ListFirstsAfter(string sender, long number)
-    {
-        var firsts = new List<StoredMessage>();
-        var next = (OrderingKey: new OrderingKey(sender, new Receiver("", "")), Number: 0L);
-        while (true)
-        {
-            var first = _waiting.From(next).Select(static pair => pair.Value).FirstOrDefault();
-            if (firsts.Count > 0 && first?.Sender != firsts[0].Sender)
-            {
-                foreach (var one in firsts.Where(one => one.Sender != sender || one.Number > number).OrderBy(static one => one.Number))
-                {
-                    yield return one;
-                }
+    /// <summary>Lists the messages behind a place that are dead, or wait for a retry.</summary>
+    public IEnumerable<StoredMessage> ListFailedAfter(string sender, long number) => _index
+        .List(OutboxKeys.AllFailed, OutboxKeys.Failed(sender, number + 1))
+        .Select(entry => Get(entry.Others.Text(), entry.Others.Number()));
 
-                firsts.Clear();
-            }
+    /// <summary>Lists the messages behind a place that are the first waiting one of their ordering key.</summary>
+    public IEnumerable<StoredMessage> ListFirstsAfter(string sender, long number) => _index
+        .List(OutboxKeys.AllFirsts, OutboxKeys.FirstOfSender(sender, number + 1))
+        .Select(entry => Get(entry.Others.Text(), entry.Others.Number()));
 
-            if (first is null)
-            {
-                yield break;
-            }
-
-            firsts.Add(first);
-            next = (first.OrderingKey, long.MaxValue);
-        }
-    }
+    /// <summary>Lists the ordering keys that have waiting messages, in the order in which they are due. It reads no message.</summary>
+    public IEnumerable<OutboxTurn> ListTurns() => _index.ListLine(OutboxKeys.Turns).Select(OutboxKeys.ReadTurn);
 
     /// <summary>Whether a message of the same ordering key has died that was sent shortly before this one.</summary>
     public bool FollowsDead(StoredMessage message) => ListFailedAfter(message.Sender, 0)
@@ -118,54 +95,32 @@ public sealed class Outbox
         .Any(one => one.IsDead && one.OrderingKey == message.OrderingKey && !one.IsPastRetries(message.SentAtMs));
 
     /// <summary>Lists the messages of an ordering key that can be delivered now, in their order.</summary>
-    public IEnumerable<StoredMessage> ListDue(OrderingKey orderingKey, long nowMs)
-    {
-        foreach (var (place, message) in _waiting.From((orderingKey, 0)))
-        {
-            if (place.OrderingKey != orderingKey || message.DueAtMs > nowMs)
-            {
-                yield break;
-            }
+    public IEnumerable<StoredMessage> ListDue(OrderingKey orderingKey, long nowMs) =>
+        FindFirstNumber(orderingKey) is > 0 and var first ? ListWaiting(orderingKey, first).TakeWhile(one => one.DueAtMs <= nowMs) : [];
 
-            yield return message;
-        }
-    }
-
+    /// <summary>Adds a message whose number its sender does not have.</summary>
     public void Add(StoredMessage message)
     {
-        _all.Set((message.Sender, message.Number), message);
-        AddBytes(message, message.Message.Bytes);
-        if (message.Failures > 0)
+        var writer = WireWriter.Begin();
+        message.Write(writer);
+        _rows.Add(OutboxKeys.Row(message.Sender, message.Number), writer.Finish());
+        _index.Replace([], OutboxKeys.ListEntries(message));
+        AddUp(message, sign: 1);
+        if (!message.IsDead && FindFirstNumber(message.OrderingKey) is var first && (first == 0 || message.Number < first))
         {
-            _failed.Set((message.Sender, message.Number), message);
+            ReplaceFirst(first == 0 ? null : Get(message.Sender, first), message);
         }
-
-        if (message.IsDead)
-        {
-            return;
-        }
-
-        if (!_waiting.TryFloor((message.OrderingKey, message.Number), out var before, out _) || before.OrderingKey != message.OrderingKey)
-        {
-            _firsts.Set(ToTurn(message), message);
-            if (FindFirst(message.OrderingKey) is { } passed)
-            {
-                _firsts.Remove(ToTurn(passed));
-            }
-        }
-
-        _waiting.Set((message.OrderingKey, message.Number), message);
     }
 
+    /// <summary>Removes a message as it is stored.</summary>
     public void Remove(StoredMessage message)
     {
-        _all.Remove((message.Sender, message.Number));
-        _failed.Remove((message.Sender, message.Number));
-        _waiting.Remove((message.OrderingKey, message.Number));
-        AddBytes(message, -message.Message.Bytes);
-        if (_firsts.Remove(ToTurn(message)) && FindFirst(message.OrderingKey) is { } next)
+        _rows.Remove(OutboxKeys.Row(message.Sender, message.Number));
+        _index.Replace(OutboxKeys.ListEntries(message), []);
+        AddUp(message, sign: -1);
+        if (FindFirstNumber(message.OrderingKey) == message.Number)
         {
-            _firsts.Set(ToTurn(next), next);
+            ReplaceFirst(message, ListWaiting(message.OrderingKey, message.Number).FirstOrDefault());
         }
     }
 
@@ -174,70 +129,68 @@ public sealed class Outbox
     {
         if (Count > 0)
         {
-            ListAfter(sender, number).TakeWhile(message => message.Sender == sender).ToList().ForEach(Remove);
+            ListOf(sender, number).Reverse().ToList().ForEach(Remove);
         }
     }
 
-    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    /// <summary>Throws if the index does not follow from the messages. Only tests call it (<see cref="IndexChecks"/>).</summary>
     public void CheckIndexes()
     {
-        var all = _all.All().Select(static pair => pair.Value).ToList();
-        var places = all.ConvertAll(static one => (Key: ((OrdinalKey)one.Sender, one.Number), Value: one));
-        Invariant.Require(_all.HasExactly(places), "a message is stored under its sender and number");
-        Invariant.Require(_failed.HasExactly(places.Where(static one => one.Value.Failures > 0)), "the failed messages are listed");
-
+        var all = ListAfter("", 0).ToList();
         var waiting = all.FindAll(static one => !one.IsDead);
-        var firsts = waiting.DistinctBy(static one => one.OrderingKey);
-        var byOrderingKey = waiting.Select(static one => ((one.OrderingKey, one.Number), one));
-        Invariant.Require(_waiting.HasExactly(byOrderingKey), "a message waits or is dead");
-        var byTime = firsts.Select(static one => (ToTurn(one), one));
-        Invariant.Require(_firsts.HasExactly(byTime), "the first message of each ordering key is timed");
+        var firsts = waiting.DistinctBy(static one => one.OrderingKey).SelectMany(OutboxKeys.ListEntriesOfFirst);
+        _index.RequireExactly([.. all.SelectMany(OutboxKeys.ListEntries), .. firsts]);
+        Invariant.Require((_bytes, WaitingCount) == (all.Sum(static one => (long)one.Message.Bytes), waiting.Count), "all are counted");
 
-        var senders = all.GroupBy(static one => one.Sender, static one => (long)one.Message.Bytes, StringComparer.Ordinal);
-        var sums = senders.Select(static sender => ((OrdinalKey)sender.Key, sender.Sum()));
-        Invariant.Require(_bytesByKey.HasExactly(sums), "the bytes of each sender are counted");
-        Invariant.Require(_bytes == all.Sum(static one => (long)one.Message.Bytes), "all bytes are counted");
-
-        var counted = new OutboxShares(all);
-        var fits = senders.All(sender => _shares?.ListFull(sender.Key).SequenceEqual(counted.ListFull(sender.Key)) != false);
+        var counted = OutboxShares.Of(all, staysInMemory: true);
+        var fits = all.TrueForAll(one => _shares?.ListFull(one.Sender).SequenceEqual(counted.ListFull(one.Sender)) != false);
         Invariant.Require(fits, "the full shares are known");
     }
 
-    private static (long, long, OrdinalKey) ToTurn(StoredMessage message) => (message.DueAtMs, message.Number, message.Sender);
+    private static StoredMessage Unpack(string sender, MapRow row)
+    {
+        var reader = new WireReader(row.Value);
+        return StoredMessage.Read(sender, ref reader);
+    }
 
-    private StoredMessage? FindFirst(OrderingKey orderingKey) => ListDue(orderingKey, long.MaxValue).FirstOrDefault();
+    private StoredMessage Get(string sender, long number) =>
+        Find(sender, number) ?? throw new InvalidOperationException($"message {number} is not in the outbox");
 
-    private long CountBytes(string sender) => _bytesByKey.TryGet(sender, out var bytes) ? bytes : 0;
+    private long FindFirstNumber(OrderingKey orderingKey) => _index.GetSum(OutboxKeys.First(orderingKey));
 
-    private IEnumerable<Share> ListFull(string sender) => (_shares ??= new OutboxShares(ListAfter("", 0))).ListFull(sender);
+    private IEnumerable<StoredMessage> ListWaiting(OrderingKey orderingKey, long first) => _index
+        .List(OutboxKeys.Waiting(orderingKey).Finish(), OutboxKeys.Waiting(orderingKey).Number(first).Finish())
+        .Select(entry => Get(orderingKey.Sender, entry.Others.Number()));
+
+    private void ReplaceFirst(StoredMessage? before, StoredMessage? after)
+    {
+        _index.Replace(before is null ? [] : OutboxKeys.ListEntriesOfFirst(before), []);
+        _index.Replace([], after is null ? [] : OutboxKeys.ListEntriesOfFirst(after));
+    }
+
+    private long CountBytes(string sender) => Count == 0 ? 0 : _index.GetSum(OutboxKeys.Bytes(sender));
+
+    private IEnumerable<Share> ListFull(string sender) => (_shares ??= OutboxShares.Of(ListAfter("", 0), !IsStored)).ListFull(sender);
 
     // Only the first message of an ordering key counts. A dead one does not leave by itself. A later one may stand behind a younger
     // one that was sent again.
     private bool HasOlder(Share share, long beforeMs)
     {
         var candidates = share.Sender is { } sender
-            ? ListAfter(sender, 0).TakeWhile(one => one.Sender == sender && one.SentAtMs < beforeMs)
-            : Firsts.Where(one => one.SentAtMs < beforeMs);
-        return candidates.Any(one => share.To.Covers(one.Message.To) && FindFirst(one.OrderingKey)?.Number == one.Number);
+            ? ListOf(sender).TakeWhile(one => one.SentAtMs < beforeMs)
+            : ListTurns().Where(turn => share.To.Covers(turn.OrderingKey.To)).Select(turn => Get(turn.OrderingKey.Sender, turn.Number));
+        return candidates.Any(one =>
+            one.SentAtMs < beforeMs && share.To.Covers(one.Message.To) && FindFirstNumber(one.OrderingKey) == one.Number);
     }
 
-    private void AddBytes(StoredMessage message, long bytes)
+    private void AddUp(StoredMessage message, int sign)
     {
-        var sender = message.Sender;
-        _bytes += bytes;
-        _shares?.Add(message, bytes);
+        _bytes += sign * message.Message.Bytes;
+        WaitingCount += message.IsDead ? 0 : sign;
+        _shares?.Add(message, sign * message.Message.Bytes);
         if (_bytes == 0)
         {
             _shares = null;
-        }
-
-        if (CountBytes(sender) + bytes is > 0 and var sum)
-        {
-            _bytesByKey.Set(sender, sum);
-        }
-        else
-        {
-            _bytesByKey.Remove(sender);
         }
     }
 }

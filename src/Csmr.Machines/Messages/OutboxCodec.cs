@@ -9,9 +9,18 @@ public static class OutboxCodec
     private const ulong ItemMark = 10_001;
     private const int PieceBytes = 64 << 10;
 
-    public static void Write(this Outbox outbox, IBufferWriter<byte> output)
+    /// <summary>Writes the number of messages, and each one after its sender.</summary>
+    /// <param name="namesMaps">Whether the output is a head that has no messages, but the maps with them.</param>
+    public static void Write(this Outbox outbox, IBufferWriter<byte> output, bool namesMaps)
     {
         var writer = new WireWriter();
+        if (namesMaps)
+        {
+            outbox.WriteMaps(writer, output);
+            writer.MoveTo(output);
+            return;
+        }
+
         writer.VarUInt((uint)outbox.Count);
         foreach (var message in outbox.ListAfter("", 0))
         {
@@ -23,15 +32,19 @@ public static class OutboxCodec
         writer.MoveTo(output);
     }
 
-    public static Outbox Read(ref WireReader reader)
+    /// <summary>Fills an empty outbox.</summary>
+    public static void Read(this Outbox outbox, ref WireReader reader, bool namesMaps)
     {
-        var outbox = new Outbox();
+        if (namesMaps)
+        {
+            outbox.ReadMaps(ref reader);
+            return;
+        }
+
         for (var left = reader.Count(10); left > 0; left--)
         {
             outbox.AddNew(StoredMessage.Read(reader.String(), ref reader));
         }
-
-        return outbox;
     }
 
     public static bool IsMessage(StateItem item) => item.Key is not null && new WireReader(item.Body).VarUInt() == ItemMark;

@@ -1,3 +1,6 @@
+using Csmr.Machines.Maps;
+using Csmr.Machines.RowMachines;
+
 namespace Csmr.Machines.Messages;
 
 /// <summary>A part of an outbox.</summary>
@@ -21,22 +24,30 @@ public readonly record struct Share(string? Sender, Receiver To)
 /// <summary>
 /// Counts the bytes of each <see cref="Share"/>. It follows from the messages alone, so an outbox makes it only when it is nearly full.
 /// </summary>
-public sealed class OutboxShares
+internal sealed class OutboxShares(StoredMap map)
 {
-    private readonly Dictionary<Share, long> _bytes = [];
-    private readonly HashSet<Share> _fullOfAll = [];
-    private readonly Dictionary<string, HashSet<Share>> _fullBySender = new(StringComparer.Ordinal);
+    // The first byte of a key. Then follow the sender, or an empty text for all, the receiver's machine, and its key.
+    private const byte Bytes = 1;
+    private const byte Full = 2;
 
-    public OutboxShares(IEnumerable<StoredMessage> messages)
+    /// <summary>The version of a row is the bytes of its share. A share that is used up has a second row.</summary>
+    public StoredMap Map => map;
+
+    public static OutboxShares Of(IEnumerable<StoredMessage> messages, bool staysInMemory)
     {
+        var shares = new OutboxShares(new StoredMap { StaysInMemory = staysInMemory });
         foreach (var message in messages)
         {
-            Add(message, message.Message.Bytes);
+            shares.Add(message, message.Message.Bytes);
         }
+
+        return shares;
     }
 
+    public OutboxShares Copy() => new(map.Copy());
+
     /// <summary>Lists the shares that are used up, of one sender and of the partition. The order is the same at each replica.</summary>
-    public IEnumerable<Share> ListFull(string sender) => _fullOfAll.Concat(_fullBySender.GetValueOrDefault(sender) ?? [])
+    public IEnumerable<Share> ListFull(string sender) => ListFullOf(sender: null).Concat(ListFullOf(sender))
         .OrderBy(static share => (new OrdinalKey(share.To.Machine), new OrdinalKey(share.To.Key), share.Sender is null));
 
     /// <summary>Counts a message that comes, or with negative bytes one that goes.</summary>
@@ -50,39 +61,25 @@ public sealed class OutboxShares
         Add(new Share(Sender: null, machine), bytes);
     }
 
-    private void Add(Share share, long bytes)
-    {
-        var before = _bytes.GetValueOrDefault(share);
-        var after = before + bytes;
-        if (after == 0)
-        {
-            _bytes.Remove(share);
-        }
-        else
-        {
-            _bytes[share] = after;
-        }
+    private static SortKey Begin(byte list, string? sender) => SortKey.Begin([list]).Text(sender ?? "");
 
-        var isFull = after >= share.BytesMax;
-        if (isFull != before >= share.BytesMax)
-        {
-            Mark(share, isFull);
-        }
+    private static byte[] ToKey(byte list, Share share) => Begin(list, share.Sender).Text(share.To.Machine).Text(share.To.Key).Finish();
+
+    private IEnumerable<Share> ListFullOf(string? sender)
+    {
+        var parts = Begin(Full, sender).Finish();
+        return map.List(parts, SortKey.EndOf(parts))
+            .Select(row => new SortKeyReader(row.Key[parts.Length..]))
+            .Select(key => new Share(sender, new Receiver(key.Text(), key.Text())));
     }
 
-    private void Mark(Share share, bool isFull)
+    private void Add(Share share, long bytes)
     {
-        var full = share.Sender is null ? _fullOfAll : _fullBySender.GetValueOrDefault(share.Sender) ?? (_fullBySender[share.Sender] = []);
-        if (isFull)
+        var after = map.AddUp(ToKey(Bytes, share), bytes);
+        var isFull = after >= share.BytesMax;
+        if (isFull != after - bytes >= share.BytesMax)
         {
-            full.Add(share);
-            return;
-        }
-
-        full.Remove(share);
-        if (share.Sender is not null && full.Count == 0)
-        {
-            _fullBySender.Remove(share.Sender);
+            map.AddUp(ToKey(Full, share), isFull ? 1 : -1);
         }
     }
 }

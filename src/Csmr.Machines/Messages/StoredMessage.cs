@@ -1,12 +1,7 @@
 namespace Csmr.Machines.Messages;
 
 /// <summary>The messages from one key to one receiver. They arrive in their order (MS2).</summary>
-public readonly record struct OrderingKey(string Sender, Receiver To) : IComparable<OrderingKey>
-{
-    public int CompareTo(OrderingKey other) => string.CompareOrdinal(Sender, other.Sender) is not 0 and var bySender ? bySender
-        : string.CompareOrdinal(To.Key, other.To.Key) is not 0 and var byKey ? byKey
-        : string.CompareOrdinal(To.Machine, other.To.Machine);
-}
+public readonly record struct OrderingKey(string Sender, Receiver To);
 
 /// <summary>Why a receiver has not taken a message.</summary>
 /// <param name="Reason">For people. It is the same at each replica.</param>

@@ -116,6 +116,11 @@ public sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesMax)
 
             if (after.IsBefore(position) && query.Needs(change))
             {
+                if (change.Kind == ChangeKind.Restored && query.Moves?.Store is not null)
+                {
+                    return new ChangePage { Reset = ChangeKind.Restored, End = End };
+                }
+
                 if (change.Kind == MoveMark.Kind && query.Moves is null)
                 {
                     return Refuse(after);
@@ -151,7 +156,7 @@ public sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesMax)
 
     private void Add(ChangePosition position, in Change change)
     {
-        if (change.Kind is ChangeKind.Lost or ChangeKind.Restored)
+        if (change is { Kind: ChangeKind.Lost } or { Kind: ChangeKind.Restored, Origin: null })
         {
             _restoredAt = change.Kind == ChangeKind.Restored ? position : _restoredAt;
             Restart(position);

@@ -47,9 +47,14 @@ public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, 
             return Moves is not null || (change.Origin is null && (change.Kind == MoveMark.Kind || (HasPrefix(change) && Has(change.Key))));
         }
 
-        var original = store.IndexOf(change.Origin ?? moves.Group.Name);
-        return original >= 0 && original < store.Originals.Count && (MoveMark.Read(change)?.Reaches(Prefix)
-            ?? (HasPrefix(change) && (original < moves.WholeCount || (original == moves.WholeCount && Has(change.Key)))));
+        var original = store.IndexOfOriginal(change.Origin ?? moves.Group.Name);
+        if (original < 0 || change.Kind == ChangeKind.Restored)
+        {
+            return original >= 0;
+        }
+
+        return MoveMark.Read(change)?.Reaches(Prefix)
+            ?? (HasPrefix(change) && (original < moves.WholeCount || (original == moves.WholeCount && Has(change.Key))));
     }
 
     public byte[] Pack()

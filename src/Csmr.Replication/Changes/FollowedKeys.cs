@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Machines;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
@@ -36,12 +37,13 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
     }
 
     /// <summary>Restores and moves change keys without the machine's operations.</summary>
-    public void NoteGroupOperation(Invocation call, Outcome outcome)
+    public void NoteGroupOperation(Invocation call, GroupId shard, Outcome outcome)
     {
         var name = call.Operation.Name;
         if (name == TransferOperations.Commit)
         {
-            Add(new Change(ChangeKind.Restored), self);
+            // SH5: with an origin, it resets only the followers of that shard.
+            writes.Add(StateWrite.Of(new Change(ChangeKind.Restored) { Origin = locations.Shards.IsShared ? shard.Name : null }));
         }
         else if (name is TransferOperations.Import or TransferOperations.Release && !outcome.IsNegative)
         {
@@ -54,11 +56,10 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
     }
 
     /// <summary>Answers a follower. It never waits for pending operations.</summary>
-    /// <param name="own">The group's own machine.</param>
     /// <param name="undecided">The operations with steps that may still be rolled back.</param>
     /// <param name="moving">The keys that are on their way from or to here.</param>
     /// <returns>The page. If there are such operations, a second field has the group's time at which the oldest one came (W4).</returns>
-    public Outcome Read(ChangeQuery query, IStateMachine own, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)
+    public Outcome Read(ChangeQuery query, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)
     {
         if (writes.Changes is not { } changes)
         {
@@ -68,13 +69,13 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
                 + "Restart all servers with the same manifest.");
         }
 
-        if (query.Moves is null && !locations.HasAllOwnKeys)
+        if (query.Moves is null && !locations.HasAllKeysOf(self))
         {
             return Outcome.Refused(
                 TransferOperations.KeysMoved, $"Keys of group '{self}' were moved to other groups. Move them back to follow the store.");
         }
 
-        if (query.Moves?.Store is { } store && new HeldKeys(store, self, own, locations).FindLoss() is { } loss)
+        if (query.Moves?.Store is { } store && new HeldKeys(store, self, locations).FindLoss() is { } loss)
         {
             return loss;
         }
@@ -85,8 +86,8 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
 
         IEnumerable<Change> ReadKeys(string from) => query.Moves switch
         {
-            null => ReadFinalKeys(self, own, from, undecided),
-            { WantsKeys: true, Store: { } all } part => ReadHeldKeys(all.Originals[part.WholeCount], own, from, undecided, moving),
+            null => ReadFinalKeys(self, from, undecided),
+            { WantsKeys: true, Store: { } all } part => ReadHeldKeys(all, part.WholeCount, from, undecided, moving),
             _ => [],
         };
     }
@@ -95,25 +96,28 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
     /// Returns the keys of an original group from one on, as far as they are here. The last item says where the others are.
     /// </summary>
     private IEnumerable<Change> ReadHeldKeys(
-        GroupId originalGroup, IStateMachine own, string from, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)
+        StoreGroups store, int position, string from, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)
     {
-        // W6: the other group of a move may have changed the keys already.
+        // W6: the other group of a move may have changed the keys already. A shard also waits for the build that has its service.
+        var originalGroup = store.Originals[position];
         var range = locations.Find(originalGroup, from);
-        if (range?.Group != self || moving.Any(locations.GetRangeFootprint(originalGroup, from, range.To).ConflictsWith))
+        if (range?.Group != self || locations.Shards.FindCode(originalGroup) is null
+            || moving.Any(locations.GetRangeFootprint(originalGroup, from, range.To).ConflictsWith))
         {
             return [Point(from)];
         }
 
-        var keys = ReadFinalKeys(originalGroup, locations.FindReceivedMachine(originalGroup) ?? own, from, undecided);
+        var keys = ReadFinalKeys(originalGroup, from, undecided);
         return range.To is null ? keys : keys.TakeWhile(key => range.Contains(key.Key)).Append(Point(range.To));
 
-        Change Point(string key) => new(MoveMark.Kind, key) { Origin = (locations.Find(originalGroup, key)?.Group ?? originalGroup).Name };
+        Change Point(string key) =>
+            new(MoveMark.Kind, key) { Origin = (locations.Find(originalGroup, key)?.Group ?? store.Holders[position]).Name };
     }
 
     /// <summary>Returns the keys from one on, without the writes of steps that may still be rolled back (W3).</summary>
-    private IEnumerable<Change> ReadFinalKeys(GroupId originalGroup, IStateMachine machine, string key, IEnumerable<Composite> undecided)
+    private IEnumerable<Change> ReadFinalKeys(GroupId originalGroup, string key, IEnumerable<Composite> undecided)
     {
-        var copy = ((IFollowableStore)machine).Copy();
+        var copy = ((IFollowableStore)locations.FindMachine(originalGroup)!).Copy();
         foreach (var (_, invocation, image) in undecided.SelectMany(static call => Enumerable.Reverse(call.Images)))
         {
             foreach (var (owner, saved) in reader.Read(invocation, out var written) is null ? [] : HeldKeys.SplitImage(written, image))

@@ -52,7 +52,7 @@ public sealed class Follower
         Prefix = prefix;
         MissingFrom = prefix;
         Positions = new ChangePosition?[store.Holders.Count];
-        var subject = Encoding.UTF8.GetBytes($"{string.Join(' ', store.Holders)}\n{prefix}");
+        var subject = Encoding.UTF8.GetBytes($"{string.Join(' ', store.Holders.Union(store.Shards))}\n{prefix}");
         _subject = BinaryPrimitives.ReadUInt32LittleEndian(SHA256.HashData(subject));
     }
 

@@ -20,12 +20,24 @@ public sealed class CallCounter
 
     internal SampledKey[] CopyKeys() => [.. _recent.OfType<SampledKey>()];
 
-    internal void Count(GroupId originalGroup, Invocation invocation, int bytes)
+    /// <summary>Counts a call. If it is a method over several entities, their keys take turns as its sample.</summary>
+    internal void Count(GroupId originalGroup, Invocation invocation, MethodCall? method, int bytes)
     {
-        (_calls, _bytes) = (_calls + 1, _bytes + bytes);
-        if (_calls % CallsPerSample == 0 && Machine.Executor.GetKey(invocation) is { } key)
+        _calls++;
+        _bytes += bytes;
+        if (_calls % CallsPerSample != 0)
         {
-            _recent[_calls / CallsPerSample % _recent.Length] = new SampledKey(originalGroup, key);
+            return;
+        }
+
+        var sample = _calls / CallsPerSample;
+        if (method?.Keys[sample % method.Keys.Length] is { } entity)
+        {
+            _recent[sample % _recent.Length] = new SampledKey(entity.OriginalGroup, entity.Key);
+        }
+        else if (Machine.Executor.GetKey(invocation) is { } key)
+        {
+            _recent[sample % _recent.Length] = new SampledKey(originalGroup, key);
         }
     }
 }

@@ -4,17 +4,10 @@ using Csmr.Replication.Machine;
 namespace Csmr.Replication.Keys;
 
 /// <summary>The keys of a store that one group has. They are in one machine for each original group.</summary>
-/// <param name="own">The group's own machine. That of a spare group is empty.</param>
-internal readonly struct HeldKeys(StoreGroups store, GroupId self, IStateMachine own, KeyLocations locations)
+internal readonly struct HeldKeys(StoreGroups store, GroupId self, KeyLocations locations)
 {
-    public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Machines
-    {
-        get
-        {
-            var originals = store.Originals;
-            return locations.Received.Where(received => originals.Contains(received.OriginalGroup)).Prepend((self, own));
-        }
-    }
+    /// <summary>The machines with keys of the store. That of the group's own shard is among them even if it is a spare one.</summary>
+    public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Machines => locations.Machines.Where(IsOfStore);
 
     /// <summary>Divides the image of an update by the machines that it was made of.</summary>
     /// <param name="originalGroup">The original group of the update's key; <see cref="KeyLocations.AllHeld"/> for several.</param>
@@ -59,6 +52,11 @@ internal readonly struct HeldKeys(StoreGroups store, GroupId self, IStateMachine
         if (FindLoss() is { } loss)
         {
             return loss;
+        }
+
+        if (!Machines.Any())
+        {
+            return NamedCalls.Refuse(store.Originals[0].Service.ToString());
         }
 
         Outcome[] answers = [.. Machines.Select(part => apply(part.Machine, part.OriginalGroup))];
@@ -111,4 +109,10 @@ internal readonly struct HeldKeys(StoreGroups store, GroupId self, IStateMachine
 
         Value Sum() => Value.Of(Column(0).Sum(static count => count.AsLong()));
     }
+
+    // SH1: a gateway may know a new service of this group before the group has its shard.
+    private bool IsOfStore((GroupId OriginalGroup, IStateMachine Machine) one) =>
+        store.Originals.Contains(one.OriginalGroup)
+        || (locations.Shards.Has(one.OriginalGroup)
+            && (store.Shards.Contains(one.OriginalGroup) || (!locations.Shards.IsShared && !store.IsShared)));
 }

@@ -1,40 +1,31 @@
-using System.Text;
 using Csmr.Machines;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Keys;
 
 /// <summary>
-/// The keys that a group has: its own ones, except those that were moved away, and keys of other groups that were moved here. Received keys have a state machine for each original group. Part of the
-/// replicated state. The protocol and its proof are in <c>docs/operate/moves.md</c>.
+/// The keys that a group has, with a state machine for each original group: those of its own shards, except those that were moved away,
+/// and keys that were moved here. Part of the replicated state. The protocol and its proof are in <c>docs/operate/moves.md</c>.
 /// </summary>
-/// <param name="self">The group.</param>
-/// <param name="create">Makes a machine in its first state.</param>
-/// <param name="retentionMs">The longest time for which results of requests are kept.</param>
-internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, long retentionMs)
+internal sealed class KeyLocations(GroupId self, GroupShards shards)
 {
-    /// <summary>A move ends with the key that reaches this size.</summary>
-    public const int MoveBytes = 128 * 1024;
-
-    // The limit of an atomic call. Larger calls would delay heartbeats for too long.
-    private const int KeyBytesMax = 4 << 20;
-
-    // Holds only groups of which a key was ever moved from or to here.
+    // Holds the other shards of a shared group, and each shard of which a key was ever moved from or to here.
     private readonly SortedDictionary<string, OriginalGroup> _groups = new(StringComparer.Ordinal);
+    private (GroupId OriginalGroup, IStateMachine Machine)[]? _machines;
 
     /// <summary>Stands for the original groups of a <see cref="HeldKeysCall"/>.</summary>
     public static GroupId AllHeld { get; } = new("$held");
 
-    /// <summary>Whether no key was ever moved from or to here.</summary>
+    public GroupShards Shards => shards;
+
+    /// <summary>The machine of the shard with the group's name.</summary>
+    public IStateMachine OwnMachine { get; private set; } = shards.Create(self);
+
+    /// <summary>Whether the group is not shared, and no key was ever moved from or to here.</summary>
     public bool IsEmpty => _groups.Count == 0;
 
-    /// <summary>Whether this group has all of its own keys.</summary>
-    public bool HasAllOwnKeys => !ReceivingGroups.Any();
-
-    /// <summary>The other groups that have keys of this group, ordered by name.</summary>
-    public IEnumerable<GroupId> ReceivingGroups => !IsEmpty && _groups.TryGetValue(self.Name, out var originalGroup)
-        ? originalGroup.Ranges.All.Select(static range => range.Group).Where(group => group != self).Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)
-        : [];
+    /// <summary>Whether a key was ever moved from or to here.</summary>
+    public bool HasMoves => All.Any(static place => place.Range.Epoch > 0);
 
     /// <summary>All known key ranges, with their original group.</summary>
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> All => _groups.SelectMany(static originalGroup => originalGroup.Value.Ranges.All.Select(range => (new GroupId(originalGroup.Key), range)));
@@ -48,31 +39,99 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
     /// <summary>Finds the location of a key; null if it is unknown.</summary>
     public KeyRangeLocation? Find(GroupId originalGroup, string key) => _groups.TryGetValue(originalGroup.Name, out var known) ? known.Ranges.Find(key) : originalGroup == self ? AllOwnKeys : null;
 
-    /// <summary>The state machines for received keys, with their original groups.</summary>
-    public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Received =>
-        _groups.Where(static originalGroup => originalGroup.Value.ReceivedMachine is not null).Select(static originalGroup => (new GroupId(originalGroup.Key), originalGroup.Value.ReceivedMachine!));
+    /// <summary>Whether one of this group's shards has all its keys here.</summary>
+    public bool HasAllKeysOf(GroupId shard) => !ListReceivingGroups(shard).Any();
 
-    /// <summary>The state machines for received keys.</summary>
-    public IEnumerable<IStateMachine> ReceivedMachines => Received.Select(static received => received.Machine);
+    /// <summary>Lists the other groups that have keys of one of this group's shards, ordered by name.</summary>
+    public IEnumerable<GroupId> ListReceivingGroups(GroupId shard) => !IsEmpty && _groups.TryGetValue(shard.Name, out var known)
+        ? known.Ranges.All.Select(static range => range.Group).Where(group => group != self).Distinct()
+            .OrderBy(static group => group.Name, StringComparer.Ordinal)
+        : [];
 
-    /// <summary>Captures the figures of the received queues.</summary>
-    public IEnumerable<QueueFigures>[] CaptureFigures(long nowMs) => [.. Received.Select(received =>
-        ((received.Machine as IMeasuredStateMachine)?.CaptureFigures(nowMs) ?? [])
-            .Select(queue => queue with { OriginalGroup = received.OriginalGroup }))];
+    /// <summary>The group's own machine, and then the others, with their original groups. The caller must not change the array.</summary>
+    public (GroupId OriginalGroup, IStateMachine Machine)[] Machines => _machines ??=
+    [
+        (self, OwnMachine),
+        .. _groups.Where(static known => known.Value.ReceivedMachine is not null)
+            .Select(static known => (new GroupId(known.Key), known.Value.ReceivedMachine!)),
+    ];
 
-    public void ReplaceMachines(Func<IStateMachine, IStateMachine> replace)
+    /// <summary>Captures the figures of the queues in each machine.</summary>
+    public IEnumerable<QueueFigures>[] CaptureFigures(long nowMs) => Array.ConvertAll(Machines, one =>
+        ((one.Machine as IMeasuredStateMachine)?.CaptureFigures(nowMs) ?? [])
+            .Select(queue => one.OriginalGroup == self ? queue : queue with { OriginalGroup = one.OriginalGroup }));
+
+    /// <summary>Finds the state machine for the keys of an original group; null if there is none.</summary>
+    public IStateMachine? FindMachine(GroupId originalGroup) =>
+        originalGroup == self ? OwnMachine : _groups.GetValueOrDefault(originalGroup.Name)?.ReceivedMachine;
+
+    /// <summary>Sets the state machine for the keys of an original group. The group's own one is never null.</summary>
+    public void SetMachine(GroupId originalGroup, IStateMachine? machine)
     {
-        foreach (var originalGroup in _groups.Values)
+        _machines = null;
+        if (originalGroup == self)
         {
-            originalGroup.ReceivedMachine = originalGroup.ReceivedMachine is { } former ? replace(former) : null;
+            OwnMachine = machine!;
+        }
+        else
+        {
+            GetOrAdd(originalGroup).ReceivedMachine = machine;
         }
     }
 
-    /// <summary>Finds the state machine for the received keys of another group; null if there are none.</summary>
-    public IStateMachine? FindReceivedMachine(GroupId originalGroup) => _groups.GetValueOrDefault(originalGroup.Name)?.ReceivedMachine;
+    /// <summary>Notes the location of keys. What is known of a later move stays.</summary>
+    public void SetRange(GroupId originalGroup, KeyRangeLocation range)
+    {
+        var known = GetOrAdd(originalGroup);
+        known.Ranges = known.Ranges.With(range);
+    }
+
+    /// <summary>Lists the known ranges of an original group.</summary>
+    public IReadOnlyList<KeyRangeLocation> ListRanges(GroupId originalGroup) =>
+        _groups.GetValueOrDefault(originalGroup.Name)?.Ranges.All ?? [];
+
+    /// <summary>Lets the shards of the group's build begin here, if they are new.</summary>
+    public void AddShards(IEnumerable<GroupId> built)
+    {
+        foreach (var shard in built.Where(shard => !shards.Has(shard)))
+        {
+            shards.Add(shard);
+            SetRange(shard, AllOwnKeys);
+            SetMachine(shard, FindMachine(shard) ?? shards.Create(shard));
+        }
+    }
+
+    /// <summary>Forgets the guest shards that have left the group's build. They have never had keys.</summary>
+    /// <remarks>One stays while the group has received keys of its service, so that the group still counts as shared.</remarks>
+    public void DropGuests(IEnumerable<GroupId> kept)
+    {
+        var received = Machines.Select(static one => one.OriginalGroup).Where(shard => !shards.Has(shard)).ToList();
+        var guests = shards.Others.Select(static name => new GroupId(name)).Where(static shard => shard.IsGuest).Except(kept);
+        guests.Where(guest => !received.Exists(shard => shard.Service.SequenceEqual(guest.Service))).ToList().ForEach(Drop);
+    }
+
+    /// <summary>Forgets an original group with all its keys. A group's own machine becomes empty.</summary>
+    public void Drop(GroupId originalGroup)
+    {
+        _groups.Remove(originalGroup.Name);
+        _machines = null;
+        if (originalGroup == self)
+        {
+            OwnMachine = shards.Create(self);
+        }
+
+        shards.Remove(originalGroup);
+    }
 
     /// <summary>Forgets where the keys of a dropped group were. None of them may be here.</summary>
-    public void Forget(GroupId originalGroup) => _groups.Remove(originalGroup.Name);
+    public void Forget(GroupId group)
+    {
+        // SH8: the former group of a service that has moved here has the name of a shard that lives on.
+        if (!shards.Has(group) && !(shards.IsShared && shards.FindCode(group) is not null))
+        {
+            Drop(group);
+        }
+    }
 
     /// <summary>Qualifies a footprint with the original group, so that equal keys of different groups do not conflict.</summary>
     public Footprint QualifyFootprint(GroupId originalGroup, Footprint footprint)
@@ -89,167 +148,34 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
             return Footprint.Of([.. items, new FootprintItem("\0", "\u0001", Array.Exists(items, static item => item.IsWrite))]);
         }
 
-        for (var i = 0; i < items.Length; i++)
+        return Footprint.Of(Array.ConvertAll(items, item => Qualify(originalGroup, item)));
+    }
+
+    /// <summary>The same for a call on all keys of a store in a shared group. It does not meet the keys of other services.</summary>
+    public Footprint QualifyFootprint(StoreGroups store, Footprint footprint)
+    {
+        var items = footprint.Items.ToArray();
+        return footprint.IsEverything
+            ? footprint
+            : Footprint.Of([.. store.Originals.SelectMany(shard => items.Select(item => Qualify(shard, item)))]);
+    }
+
+    /// <summary>The same for one key or range.</summary>
+    public FootprintItem Qualify(GroupId originalGroup, FootprintItem item)
+    {
+        if (originalGroup == self)
         {
-            var (from, to, _) = items[i];
-            var end = to is null ? null : to == FootprintItem.End ? $"\0{originalGroup}\u0001" : $"\0{originalGroup}\0{to}";
-            items[i] = items[i] with { From = $"\0{originalGroup}\0{from}", To = end };
+            return item;
         }
 
-        return Footprint.Of(items);
+        var name = originalGroup.Name;
+        var end = item.To is null ? null : item.To == FootprintItem.End ? $"\0{name}\u0001" : $"\0{name}\0{item.To}";
+        return item with { From = $"\0{name}\0{item.From}", To = end };
     }
 
     /// <summary>Computes the footprint of a move.</summary>
-    public Footprint GetRangeFootprint(GroupId originalGroup, string from, string? to) => QualifyFootprint(originalGroup, Footprint.Of(new FootprintItem(from, to ?? FootprintItem.End, IsWrite: true)));
-
-    /// <summary>Finds the location of the first keys of a range, and the part of them that one move can take. Changes nothing.</summary>
-    /// <param name="originalGroup">Their original group.</param>
-    /// <param name="from">The first key.</param>
-    /// <param name="to">The end; null for an open one.</param>
-    /// <param name="ownMachine">This group's own state machine.</param>
-    /// <returns>The location, null if this group never had the keys; the end of the first move, null for an open one; and the first key, if it is too large to be moved.</returns>
-    public Outcome Locate(GroupId originalGroup, string from, string? to, IStateMachine ownMachine)
-    {
-        var range = Find(originalGroup, from);
-        if (range is null)
-        {
-            return Outcome.Done(Value.Null, Value.Null, Value.Null);
-        }
-
-        var (end, tooLarge) = range.Group == self ? Measure(GetMachine(originalGroup, ownMachine), from, KeyRangeLocation.FirstEnd(range.To, to)) : (KeyRangeLocation.FirstEnd(range.To, to), null);
-        return Outcome.Done(range.ToValue(), Value.Of(end), Value.Of(tooLarge));
-    }
-
-    /// <summary>Packs the keys of a range for another group, as far as they are here. Changes nothing.</summary>
-    /// <param name="originalGroup">Their original group.</param>
-    /// <param name="from">The first key.</param>
-    /// <param name="to">The end; null for an open one.</param>
-    /// <param name="target">The other group.</param>
-    /// <param name="ownMachine">This group's own state machine.</param>
-    /// <param name="timeMs">The entry time.</param>
-    /// <returns>The packed keys, null if there are none; and the end of the packed range.</returns>
-    public Outcome Export(GroupId originalGroup, string from, string? to, GroupId target, IStateMachine ownMachine, long timeMs)
-    {
-        var range = Find(originalGroup, from);
-        if (range is null || range.Group != self || target == self)
-        {
-            return Outcome.Done(Value.Null, Value.Null);
-        }
-
-        // The keys may have grown since they were measured, so fewer may fit now.
-        var machine = GetMachine(originalGroup, ownMachine);
-        var (end, tooLarge) = Measure(machine, from, KeyRangeLocation.FirstEnd(range.To, to));
-        if (tooLarge is not null)
-        {
-            return Outcome.Done(Value.Null, Value.Null);
-        }
-
-        var previousGroups = range.PreviousGroups.Where(previous => previous.Group != target && previous.Group != self)
-            .Append(new PreviousGroup(self, timeMs + retentionMs))
-            .OrderBy(static previous => previous.Group.Name, StringComparer.Ordinal);
-        var writer = new WireWriter(MoveBytes + 4096);
-        new KeyRangeLocation(from, end, range.Epoch + 1, target, [.. previousGroups]).Write(writer);
-        foreach (var item in machine.ItemsIn(from, end))
-        {
-            StateCut.Write(writer, item);
-        }
-
-        return Outcome.Done(Value.OfJson(writer.ToArray()), Value.Of(end));
-    }
-
-    /// <summary>Takes the keys that another group has packed. This group serves them from now on.</summary>
-    /// <returns>Whether there was anything to take.</returns>
-    /// <exception cref="WireFormatException">The state machine refuses them. Nothing is changed.</exception>
-    public Outcome Import(GroupId originalGroup, Value packed, IStateMachine ownMachine)
-    {
-        if (packed.IsNull)
-        {
-            return Outcome.Done(Value.Of(false));
-        }
-
-        var bytes = (ReadOnlyMemory<byte>)packed.AsJson();
-        var reader = new WireReader(bytes);
-        var range = KeyRangeLocation.Read(ref reader);
-
-        // P1: keys come from the group that had them last, never from another one.
-        SnapshotRules.Require(range.Group == self && !(Find(originalGroup, range.From) is { } known && known.Epoch >= range.Epoch), "keys come twice, or were for another group");
-        var receivedMachine = originalGroup == self ? null : FindReceivedMachine(originalGroup) ?? create();
-        var machine = (IDivisibleStateMachine)(receivedMachine ?? ownMachine);
-        var taken = new HashSet<string>(StringComparer.Ordinal);
-        try
-        {
-            foreach (var item in StateCut.ReadItems(bytes[reader.Position..]))
-            {
-                if (item.Key is not null)
-                {
-                    SnapshotRules.Require(range.Contains(item.Key), "a key is not in its range");
-                    taken.Add(item.Key);
-                }
-
-                machine.Take(item);
-            }
-        }
-        catch (Exception)
-        {
-            // The keys stay at the other group.
-            foreach (var key in taken)
-            {
-                machine.Forget(key);
-            }
-
-            throw;
-        }
-
-        var entry = GetOrAdd(originalGroup);
-        (entry.Ranges, entry.ReceivedMachine) = (entry.Ranges.With(range), receivedMachine);
-        return Outcome.Done(Value.Of(true));
-    }
-
-    /// <summary>Deletes packed keys that another group has taken.</summary>
-    /// <returns>Whether there was anything to forget.</returns>
-    public Outcome Release(GroupId originalGroup, Value packed, Value isTaken, IStateMachine ownMachine)
-    {
-        if (packed.IsNull || isTaken.IsNull || !isTaken.AsBool())
-        {
-            return Outcome.Done(Value.Of(false));
-        }
-
-        var reader = new WireReader(packed.AsJson());
-        var range = KeyRangeLocation.Read(ref reader);
-
-        // P1: no operation has used them since they were packed.
-        Invariant.Require(Find(originalGroup, range.From) is { } here && here.Group == self && here.Epoch + 1 == range.Epoch, "P1");
-        var machine = (IDivisibleStateMachine)(originalGroup == self ? ownMachine : FindReceivedMachine(originalGroup)!);
-        foreach (var key in machine.ItemsIn(range.From, range.To).Where(static item => item.Key is not null).Select(static item => item.Key!).Distinct(StringComparer.Ordinal).ToArray())
-        {
-            machine.Forget(key);
-        }
-
-        var entry = GetOrAdd(originalGroup);
-        entry.Ranges = entry.Ranges.With(range);
-        if (!entry.Ranges.All.Any(other => other.Group == self))
-        {
-            entry.ReceivedMachine = null;
-        }
-
-        return Outcome.Done(Value.Of(true));
-    }
-
-    /// <summary>Notes that own keys were moved on from one other group to another, so that callers are sent directly to the new one.</summary>
-    /// <param name="range">The new location.</param>
-    /// <returns>Whether this group did not know it yet.</returns>
-    public Outcome Note(KeyRangeLocation range)
-    {
-        // P1: keys leave this group only by a move.
-        var isNews = !IsEmpty && range.Group != self && _groups.TryGetValue(self.Name, out var originalGroup)
-            && originalGroup.Ranges.All.All(known => !known.Overlaps(range) || (known.Group != self && known.Epoch <= range.Epoch));
-        if (isNews)
-        {
-            GetOrAdd(self).Ranges = GetOrAdd(self).Ranges.With(range);
-        }
-
-        return Outcome.Done(Value.Of(isNews));
-    }
+    public Footprint GetRangeFootprint(GroupId originalGroup, string from, string? to) =>
+        QualifyFootprint(originalGroup, Footprint.Of(new FootprintItem(from, to ?? FootprintItem.End, IsWrite: true)));
 
     /// <summary>This group takes the place of a lost one: it takes the locations that the other groups know. Its keys are empty.</summary>
     public void Inherit(IEnumerable<MovedKeys> known)
@@ -258,7 +184,10 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
         {
             var entry = GetOrAdd(told.Key);
             entry.Ranges = told.Aggregate(entry.Ranges, static (ranges, range) => ranges.With(range));
-            entry.ReceivedMachine = told.Key != self && entry.Ranges.All.Any(range => range.Group == self) ? create() : null;
+            if (!shards.Has(told.Key))
+            {
+                SetMachine(told.Key, entry.Ranges.All.Any(range => range.Group == self) ? shards.Create(told.Key) : null);
+            }
         }
     }
 
@@ -267,18 +196,23 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
         ? null
         : new KeyLocationsView(
             [.. _groups.Select(one => (one.Key, one.Value.Ranges, one.Value.ReceivedMachine is { } machine ? capture(machine) : null))],
+            [.. shards.Others],
             Reserved);
-
-    /// <summary>Captures the items of received keys (R1), with their original groups.</summary>
-    public IReadOnlyList<(GroupId OriginalGroup, IEnumerable<StateItem> Items)> CaptureReceivedItems() =>
-        [.. _groups.Where(static originalGroup => originalGroup.Value.ReceivedMachine is not null).Select(static originalGroup => (new GroupId(originalGroup.Key), ((IItemizedStateMachine)originalGroup.Value.ReceivedMachine!).CaptureItems()))];
 
     /// <summary>Replaces the content by the one that <see cref="KeyLocationsView.Write"/> wrote.</summary>
     /// <exception cref="WireFormatException">The bytes are none.</exception>
     public void Restore(ref WireReader reader, bool hasState)
     {
         _groups.Clear();
+        _machines = null;
         Reserved = null;
+        shards.Clear();
+        foreach (var shard in hasState ? KeyLocationsView.ReadShards(ref reader) : [])
+        {
+            shards.Add(shard);
+        }
+
+        OwnMachine = shards.Create(self);
         if (!hasState)
         {
             return;
@@ -291,12 +225,14 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
             SnapshotRules.Require(last is null || string.CompareOrdinal(last, name) < 0, "the homes of keys are not in order");
             if (reader.Bool())
             {
-                originalGroup.ReceivedMachine = create();
+                originalGroup.ReceivedMachine = shards.Create(new GroupId(name));
                 SnapshotPieces.Restore(originalGroup.ReceivedMachine, ref reader);
             }
 
+            var isOwn = shards.Has(new GroupId(name));
+            var needsMachine = isOwn ? name != self.Name : originalGroup.Ranges.All.Any(range => range.Group == self);
             SnapshotRules.Require(
-                name == self.Name ? originalGroup.ReceivedMachine is null && originalGroup.Ranges.CoversAllKeys : originalGroup.ReceivedMachine is not null == originalGroup.Ranges.All.Any(range => range.Group == self),
+                originalGroup.ReceivedMachine is not null == needsMachine && (!isOwn || originalGroup.Ranges.CoversAllKeys),
                 "keys are without a machine, or it without keys");
             _groups.Add(name, originalGroup);
             last = name;
@@ -304,41 +240,10 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
 
         Reserved = reader.Bool() ? Reservation.Read(ref reader) : null;
         SnapshotRules.Require(!IsEmpty || Reserved is not null, "nothing was moved, and yet it is written");
+        SnapshotRules.Require(shards.Others.All(_groups.ContainsKey), "a shard has no keys");
     }
 
-    private IDivisibleStateMachine GetMachine(GroupId originalGroup, IStateMachine ownMachine) => (IDivisibleStateMachine)(originalGroup == self ? ownMachine : FindReceivedMachine(originalGroup)!);
-
-    /// <summary>Finds the end of the next move. It contains whole keys, and ends before a key that is too large to be moved.</summary>
-    private static (string? End, string? TooLarge) Measure(IDivisibleStateMachine machine, string from, string? to)
-    {
-        var (bytes, ofKey) = (0L, 0L);
-        string? last = null;
-        foreach (var (key, body) in machine.ItemsIn(from, to).Where(static item => item.Key is not null))
-        {
-            if (!string.Equals(key, last, StringComparison.Ordinal))
-            {
-                if (bytes >= MoveBytes)
-                {
-                    return (key, null);
-                }
-
-                (last, ofKey) = (key, 0);
-            }
-
-            // The approximate packed size: each item repeats its key.
-            var size = Encoding.UTF8.GetByteCount(key!) + body.Length + 8;
-            bytes += size;
-            ofKey += size;
-            if (ofKey > KeyBytesMax)
-            {
-                return string.Equals(key, from, StringComparison.Ordinal) ? (null, key) : (key, null);
-            }
-        }
-
-        return (to, null);
-    }
-
-    private KeyRangeLocation AllOwnKeys => new("", null, 0, self, []);
+    private KeyRangeLocation AllOwnKeys { get; } = new("", null, 0, self, []);
 
     private OriginalGroup GetOrAdd(GroupId originalGroup)
     {

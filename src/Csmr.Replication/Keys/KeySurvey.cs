@@ -1,6 +1,6 @@
 namespace Csmr.Replication.Keys;
 
-/// <summary>A range of the keys of one original group.</summary>
+/// <summary>A range of the keys that begin in one group, in all its shards.</summary>
 /// <param name="To">The end, not in the range; null for an open one.</param>
 /// <param name="Share">Its part of the bytes or calls of the group that has it, from 0 to 1.</param>
 public sealed record KeyShare(GroupId OriginalGroup, string From, string? To, double Share);
@@ -9,7 +9,7 @@ public sealed record KeyShare(GroupId OriginalGroup, string From, string? To, do
 internal readonly record struct SampledKey(GroupId OriginalGroup, string Key);
 
 /// <summary>The keys of a group at one moment. It finds the range that divides the group best. Any single thread may use it.</summary>
-public sealed class KeySurvey
+public sealed record KeySurvey
 {
     private const int SamplesMax = 1024;
 
@@ -17,15 +17,23 @@ public sealed class KeySurvey
     private readonly (GroupId OriginalGroup, KeyRangeLocation Range)[] _ranges;
     private readonly SampledKey[] _calls;
 
-    internal KeySurvey(GroupId self, IStateMachine machine, KeyLocations locations, CallCounter? counter)
+    internal KeySurvey(GroupId self, KeyLocations locations, CallCounter? counter)
     {
-        _items = [(self, (machine as IItemizedStateMachine)?.CaptureItems() ?? []), .. locations.CaptureReceivedItems()];
-        _ranges = [.. locations.All.Append((self, locations.Find(self, "")!)).Where(place => place.Item2.Group == self)];
+        _items = Array.ConvertAll(
+            locations.Machines, static one => (one.OriginalGroup, (one.Machine as IItemizedStateMachine)?.CaptureItems() ?? []));
+        HasReceivedKeys = Array.Exists(_items, one => !locations.Shards.Has(one.OriginalGroup));
+        _ranges = Join(locations.All.Append((self, locations.Find(self, "")!)).Where(place => place.Item2.Group == self));
         _calls = counter?.CopyKeys() ?? [];
     }
 
+    /// <summary>Finds the group in which the keys of a shard begin; null if they cannot move. Its shards split together.</summary>
+    public Func<GroupId, GroupId?> FindFirstGroup { get; init; } = static shard => shard;
+
+    /// <summary>The text that ends the partition key of a key; null if the whole key is one.</summary>
+    public string? Separator { get; init; }
+
     /// <summary>Whether the group has keys of another one.</summary>
-    public bool HasReceivedKeys => _items.Length > 1;
+    public bool HasReceivedKeys { get; }
 
     /// <summary>Equal in two surveys if no keys have moved between them.</summary>
     public string Ranges => string.Join('\n', _ranges.Select(static place => (place.OriginalGroup, place.Range.From, place.Range.To)));
@@ -57,20 +65,63 @@ public sealed class KeySurvey
         return (bytes, Halve(samples));
     }
 
-    // The candidates are the ends of the ranges that the group has, from each sampled key on.
+    // Neighbours differ in their moves, and shards may differ in that.
+    private static (GroupId OriginalGroup, KeyRangeLocation Range)[] Join(IEnumerable<(GroupId Shard, KeyRangeLocation Range)> held)
+    {
+        var joined = new List<(GroupId Shard, KeyRangeLocation Range)>();
+        foreach (var (shard, range) in held.DistinctBy(static place => (place.Shard, place.Range.From)))
+        {
+            if (joined is [.., var last] && last.Shard == shard && last.Range.To == range.From)
+            {
+                joined[^1] = (shard, last.Range with { To = range.To });
+            }
+            else
+            {
+                joined.Add((shard, range));
+            }
+        }
+
+        return [.. joined];
+    }
+
+    // The candidates are the ends of the ranges that the group has, from each sampled partition key on.
     private KeyShare? Halve(IReadOnlyList<SampledKey> samples)
     {
-        var byRange = samples.OrderBy(static sample => sample.Key, StringComparer.Ordinal)
-            .GroupBy(FindRange, static sample => sample.Key)
-            .Where(static keys => keys.Key >= 0)
-            .ToDictionary(static keys => keys.Key, static keys => keys.ToArray());
-        double total = byRange.Values.Sum(static keys => keys.Length);
+        var byRange = (
+            from sample in samples
+            let index = FindRange(sample)
+            let first = FindFirstGroup(sample.OriginalGroup)
+            where index >= 0 && first is not null
+            group sample.Key by (First: first.Value, _ranges[index].Range.From, _ranges[index].Range.To)).ToArray();
+        double total = byRange.Sum(static keys => keys.Count());
         var candidates =
             from held in byRange
-            let place = _ranges[held.Key]
-            from first in held.Value.Index().DistinctBy(static sample => sample.Item)
-            select new KeyShare(place.OriginalGroup, first.Item, place.Range.To, (held.Value.Length - first.Index) / total);
+            from border in ListBorders([.. held.Order(StringComparer.Ordinal)])
+            let start = string.CompareOrdinal(border.Key, held.Key.From) < 0 ? held.Key.From : border.Key
+            select new KeyShare(held.Key.First, start, held.Key.To, border.SamplesFrom / total);
         return candidates.MinBy(static candidate => Math.Abs(candidate.Share - 0.5));
+    }
+
+    /// <summary>SH6: lists a border in front of each partition key, with the number of samples from there on.</summary>
+    private IEnumerable<(string Key, int SamplesFrom)> ListBorders(string[] sorted)
+    {
+        foreach (var (index, key) in sorted.Index())
+        {
+            var end = Separator is null ? -1 : key.IndexOf(Separator, StringComparison.Ordinal);
+            var name = end < 0 ? key : key[..end];
+            var prefix = end < 0 ? key : key[..(end + Separator!.Length)];
+            var before = index == 0 ? null : sorted[index - 1];
+            if (before is null || string.CompareOrdinal(before, name) < 0)
+            {
+                // The key 'rome' goes with 'rome/anna'.
+                yield return (name, sorted.Length - index);
+            }
+            else if (before != name && string.CompareOrdinal(before, prefix) < 0)
+            {
+                // 'rome-2/bob' is between these two.
+                yield return (prefix, sorted.Length - index);
+            }
+        }
     }
 
     private int FindRange(SampledKey sample) =>

@@ -16,7 +16,6 @@ internal static class BatchRun
     public static void Submit(ReplicatedMachine machine, Command[] commands, WireWriter? replies)
     {
         var end = machine.Level >= Levels.BoundsBatches ? Measure(machine) + machine.Sessions.Limits.BatchBytesMax : long.MaxValue;
-        machine.Sessions.Prefetch(commands);
         foreach (var command in commands)
         {
             var isDeferred = Measure(machine) >= end;

@@ -28,10 +28,13 @@ public static class BuildSwitch
         ? TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to))
         : TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to), Value.Of(misfit));
 
+    /// <summary>Packs the operation for a group that is shared in one of the two builds.</summary>
+    public static byte[] Pack(string from, string to, IReadOnlyList<ServiceSwitch> services) =>
+        TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to), Value.Null, ServiceSwitch.Pack(services));
+
     /// <summary>Gives all states of the group to machines of the next build. If one of them throws, nothing has changed.</summary>
     /// <exception cref="MissingBuildException">The server lacks a build. The replica's state must not be used again.</exception>
-    internal static Outcome Execute(
-        Invocation invocation, MachineFactory factory, ref IStateMachine machine, KeyLocations locations, StagedState? staged)
+    internal static Outcome Execute(Invocation invocation, MachineFactory factory, KeyLocations locations, IEnumerable<StagedState> staged)
     {
         var (from, to) = (invocation[0].AsString(), invocation[1].AsString());
         if (factory.Definition.IsPartOfPlatform || (factory.Build ?? from) != from)
@@ -51,24 +54,15 @@ public static class BuildSwitch
             return Outcome.Refused("build.older", $"It lacks version {factory.Version} of the machine, which the group has reached.");
         }
 
-        var heirs = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().ToList();
-        var gaps = heirs.OfType<IMigratingMachine>().Select(former => former.FindLostMigration(next.Type));
-        if (factory.Level >= Replay.MigratesEntities && factory.Build is not null
-            && gaps.FirstOrDefault(static one => one is not null) is { } gap)
+        if (next.Shards.Count > 0 && factory.Level < Levels.SharesGroups)
         {
-            return Outcome.Refused("build.lacks-migration", gap);
+            return Outcome.Done(Value.Of(false));
         }
 
-        var renames = heirs.Select(former => former.FindRename(next.Type));
-        if (factory.Level >= Replay.RefusesRenames && factory.Build is not null
-            && renames.FirstOrDefault(static one => one is not null) is { } rename)
+        var services = ServiceSwitch.Read(invocation[3]);
+        if (FindRefusal(factory, locations, next, invocation[2], services) is { } refusal)
         {
-            return Outcome.Refused(Renames, rename);
-        }
-
-        if (invocation[2] is { IsNull: false } misfit && heirs.Exists(static heir => heir.HasEverStored))
-        {
-            return Outcome.Refused("build.misfits", misfit.AsString());
+            return refusal;
         }
 
         if (factory.Build is null && from == to)
@@ -80,12 +74,65 @@ public static class BuildSwitch
             }
         }
 
-        var converted = locations.ReceivedMachines.Append(machine).ToDictionary<IStateMachine, IStateMachine, IStateMachine>(
-            static former => former, former => MachineFactory.Convert(former, factory.Version, next), ReferenceEqualityComparer.Instance);
-        staged?.Convert(next);
-        locations.ReplaceMachines(former => converted[former]);
-        machine = converted[machine];
+        var converted = Array.ConvertAll(locations.Machines, former =>
+        {
+            var description = Find(services, former.OriginalGroup)?.Description ?? default;
+            var machine = locations.Shards.Create(next, former.OriginalGroup, factory.Version, description);
+            return (former.OriginalGroup, Machine: MachineFactory.Inherit(former.Machine, machine));
+        });
+        foreach (var state in staged)
+        {
+            state.Convert(next);
+        }
+
+        Array.ForEach(converted, one => locations.SetMachine(one.OriginalGroup, one.Machine));
         factory.Use(to);
+        locations.AddShards(next.Shards.Select(static code => code.Shard));
+        locations.DropGuests(kept: next.Shards.Select(static code => code.Shard));
         return Outcome.Done(Value.Of(true));
+    }
+
+    private static ServiceSwitch? Find(ServiceSwitch[] services, GroupId shard) =>
+        Array.Find(services, one => shard.Service.SequenceEqual(one.Service));
+
+    /// <summary>One refusal counts for all classes of the group, so no class migrates while another one is refused.</summary>
+    private static Outcome? FindRefusal(
+        MachineFactory factory, KeyLocations locations, MachineBuild next, Value misfit, ServiceSwitch[] services)
+    {
+        var formers = locations.Machines.Skip(1).Concat(locations.Machines.Take(1))
+            .Where(static one => one.Machine is IHeirStateMachine)
+            .Select(one => (
+                Shard: one.OriginalGroup,
+                Machine: (IHeirStateMachine)one.Machine,
+                Next: locations.Shards.FindCode(next, one.OriginalGroup)))
+            .ToList();
+
+        // A group that was reset may inherit the keys of a removed service before its first build.
+        if (factory.Build is not null && !locations.Shards.IsShared
+            && formers.Find(one => one.Next is null && !locations.Shards.Has(one.Shard)) is { Machine: not null } guest)
+        {
+            return Outcome.Refused(
+                "build.has-guests",
+                $"It has keys of '{guest.Shard}'. Move them back before it is shared: csmr move-keys {guest.Shard} --into {guest.Shard}");
+        }
+
+        formers.RemoveAll(static one => one.Next is null);
+        var gaps = formers.Select(static one => (one.Machine as IMigratingMachine)?.FindLostMigration(one.Next!.Type));
+        if (factory.Level >= Replay.MigratesEntities && factory.Build is not null
+            && gaps.FirstOrDefault(static one => one is not null) is { } gap)
+        {
+            return Outcome.Refused("build.lacks-migration", gap);
+        }
+
+        var renames = formers.Select(static one => one.Machine.FindRename(one.Next!.Type));
+        if (factory.Level >= Replay.RefusesRenames && factory.Build is not null
+            && renames.FirstOrDefault(static one => one is not null) is { } rename)
+        {
+            return Outcome.Refused(Renames, rename);
+        }
+
+        var misfits = formers.Where(static one => one.Machine.HasEverStored)
+            .Select(one => misfit.IsNull ? Find(services, one.Shard)?.Misfit : misfit.AsString());
+        return misfits.FirstOrDefault(static one => one is not null) is { } first ? Outcome.Refused("build.misfits", first) : null;
     }
 }

@@ -50,13 +50,16 @@ public readonly record struct Command(
     public bool MustNotGrow { get; init; }
 
     /// <summary>The fingerprint of the request. It is the same in every try, wherever the keys are.</summary>
-    internal ulong Request => IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Keys.MovedKeyCall.Unwrap(Invocation).Span);
+    internal ulong Request =>
+        IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Content);
 
     /// <summary>The original group of its key; null if that was never moved, and for a composite operation.</summary>
     internal GroupId? OriginalGroup => !IsComposite && Keys.MovedKeyCall.TryRead(Invocation, out var moved) ? moved.OriginalGroup : null;
 
     // The request without the data that gateways add.
-    private ReadOnlySpan<byte> Content => IsComposite ? Multicast.MulticastCall.GetContent(Invocation.Span) : Keys.MovedKeyCall.Unwrap(Invocation).Span;
+    private ReadOnlySpan<byte> Content => IsComposite ? Multicast.MulticastCall.GetContent(Invocation.Span)
+        : ReservedNames.FindKind(Invocation.Span) == CallKind.Method ? Keys.MethodCall.SkipEpochs(ReservedNames.GetBody(Invocation)).Span
+        : Keys.MovedKeyCall.Unwrap(Invocation).Span;
 
     /// <summary>
     /// Computes the fingerprint that is kept at a level. From <see cref="Replay.MembersInAnyOrder"/> on, its upper half is the same whatever the order of members, and its lower half as before: gateways

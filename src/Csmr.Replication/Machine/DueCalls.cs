@@ -4,39 +4,41 @@ using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
 
-/// <summary>Asks a group's own machine, and those of received keys, for work that is due. It changes no replicated state.</summary>
+/// <summary>Asks the machines of a group for work that is due. It changes no replicated state.</summary>
 /// <param name="failed">Is told of each exception of a machine.</param>
-internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations locations, Action<string, Exception, string?>? failed)
+internal readonly struct DueCalls(KeyLocations locations, Action<string, Exception, string?>? failed)
 {
     /// <summary>The earliest time at which a machine of this group has work; <see cref="long.MaxValue"/> if none has.</summary>
     public long FindTime()
     {
-        if (own is not ITimedStateMachine timed)
+        var earliest = long.MaxValue;
+        foreach (var (_, machine) in locations.Machines)
         {
-            return long.MaxValue;
-        }
-
-        var earliest = AskTime(timed);
-        foreach (var (_, received) in locations.IsEmpty ? [] : locations.Received)
-        {
-            earliest = Math.Min(earliest, AskTime((ITimedStateMachine)received));
+            earliest = Math.Min(earliest, machine is ITimedStateMachine timed ? AskTime(timed) : long.MaxValue);
         }
 
         return earliest;
     }
 
     /// <summary>The same for messages.</summary>
-    public long FindMessageTime() => own is not IMessageSender sender ? long.MaxValue
-        : locations.IsEmpty ? sender.Outbox.DueAtMs
-        : locations.ReceivedMachines.Append(own).Min(static machine => ((IMessageSender)machine).Outbox.DueAtMs);
+    public long FindMessageTime()
+    {
+        var earliest = long.MaxValue;
+        foreach (var (_, machine) in locations.Machines)
+        {
+            earliest = Math.Min(earliest, (machine as IMessageSender)?.Outbox.DueAtMs ?? long.MaxValue);
+        }
+
+        return earliest;
+    }
 
     /// <summary>Returns null if no entity of the group waits for a migration.</summary>
     public MigrationFigures? MeasureMigration()
     {
-        var all = (own as IMigratingMachine)?.Migration;
-        foreach (var received in own is IMigratingMachine && !locations.IsEmpty ? locations.ReceivedMachines : [])
+        MigrationFigures? all = null;
+        foreach (var (_, machine) in locations.Machines)
         {
-            all = ((IMigratingMachine)received).Migration is { } one ? all?.Add(one) ?? one : all;
+            all = (machine as IMigratingMachine)?.Migration is { } one ? all?.Add(one) ?? one : all;
         }
 
         return all;
@@ -47,7 +49,7 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
     public byte[][] Pack(long nowMs, int countMax, Predicate<byte[]> isBlocked)
     {
         var (packed, calls) = (new List<byte[]>(), this);
-        foreach (var (originalGroup, machine) in own is ITimedStateMachine ? locations.Received.Prepend((self, own)) : [])
+        foreach (var (originalGroup, machine) in locations.Machines.Where(static one => one.Machine is ITimedStateMachine))
         {
             packed.AddRange(Ask(
                 (ITimedStateMachine)machine,
@@ -65,8 +67,9 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
     {
         var writer = new WireWriter(64);
         invocation.Write(writer);
-        return !locations.IsEmpty && Executor.GetKey(invocation) is { } key && locations.Find(originalGroup, key) is { Epoch: > 0 } range
-            ? new MovedKeyCall(originalGroup, range.Epoch, writer.ToArray()).Pack()
+        var epoch = !locations.IsEmpty && Executor.GetKey(invocation) is { } key ? locations.Find(originalGroup, key)?.Epoch ?? 0 : 0;
+        return epoch > 0 || locations.Shards.Others.Contains(originalGroup.Name)
+            ? new MovedKeyCall(originalGroup, epoch, writer.ToArray()).Pack()
             : writer.ToArray();
     }
 

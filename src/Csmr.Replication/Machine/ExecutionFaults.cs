@@ -21,14 +21,15 @@ internal sealed class ExecutionFaults(MachineFactory factory)
         Failed?.Invoke(operation, exception, key);
     }
 
-    public Outcome Fail(string operation, Exception exception, string? key = null)
+    public Outcome Fail(string operation, Exception exception, string? key = null, ShardCode? code = null)
     {
         Note(operation, exception, key);
-        return Describe(operation, exception);
+        return Describe(operation, exception, code);
     }
 
-    public Outcome Describe(string operation, Exception exception) => Outcome.Fault(
-        "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
+    public Outcome Describe(string operation, Exception exception, ShardCode? code) => Outcome.Fault(
+        "machine-failed",
+        $"Operation '{operation}' of machine '{(code?.Type.Definition ?? factory.Definition).Name}' failed: {exception.GetType().Name}.");
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
     private bool IsMissingAssembly(Exception exception) =>

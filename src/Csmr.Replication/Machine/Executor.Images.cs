@@ -5,8 +5,6 @@ namespace Csmr.Replication.Machine;
 /// <content>Saves and rolls back updates (<see cref="MachineImages"/>).</content>
 internal sealed partial class Executor
 {
-    private readonly MachineImages _images = new(factory);
-
     /// <summary>
     /// What an invocation touches if it may be rolled back: everything if only the whole state can be saved, since that also holds what
     /// other updates write until then.
@@ -14,7 +12,8 @@ internal sealed partial class Executor
     public Footprint FootprintToRollBack(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is not { } invocation
         ? Footprint.None
         : invocation.Operation.Access == OperationAccess.Update && !IsGroupOperation(invocation)
-            && _images.FindKind(_machine) == ImageKind.Whole ? Footprint.Everything : GetFootprint(packed, invocation, originalGroup);
+            && _images.FindKind(FindMachineOfService(packed)) == ImageKind.Whole ? Footprint.Everything
+                : GetFootprint(packed, invocation, originalGroup);
 
     /// <summary>
     /// Whether an invocation can be executed tentatively: it changes nothing, or just what it changes can be saved. Machines of users
@@ -24,7 +23,7 @@ internal sealed partial class Executor
         Read(packed, out var originalGroup) is { } invocation && !IsGroupOperation(invocation)
         && (invocation.Operation.Access == OperationAccess.Read
             || (!invocation.Operation.CannotBeTakenBack && FindMachine(invocation, originalGroup) is { } machine
-                && (_images.FindKind(machine), factory.Definition.IsPartOfPlatform) is (ImageKind.Own, _) or (ImageKind.Keys, true)));
+                && (_images.FindKind(machine), _factory.Definition.IsPartOfPlatform) is (ImageKind.Own, _) or (ImageKind.Keys, true)));
 
     /// <summary>
     /// Saves what an update is about to change, just before <see cref="Execute"/>. A negative answer needs the image too: it may have
@@ -55,7 +54,7 @@ internal sealed partial class Executor
 
             if (!invocation.Operation.CannotBeTakenBack)
             {
-                _images.Save(FindMachine(invocation, originalGroup)!, invocation, ToEntry(context), image);
+                _images.Save(FindMachine(invocation, originalGroup)!, invocation, ToEntry(context, originalGroup), image);
                 return image.ToArray();
             }
         }
@@ -89,7 +88,7 @@ internal sealed partial class Executor
         {
             foreach (var (owner, part) in HeldKeys.SplitImage(originalGroup, image))
             {
-                _images.PutBack(owner == self ? _machine : Locations.FindReceivedMachine(owner)!, part);
+                _images.PutBack(Locations.FindMachine(owner)!, part);
             }
 
             RolledBack?.Invoke(invocation);

@@ -7,15 +7,16 @@ namespace Csmr.Replication.Machine;
 internal sealed partial class Executor
 {
     /// <summary>Null if one thread does everything.</summary>
-    private PreparedCalls? Prepared { get; set; }
+    public PreparedCalls? Prepared { get; private set; }
 
     public PreparedCalls PrepareWith(IPreparingThreads threads) => Prepared = new PreparedCalls(threads, FindCall, Running);
 
     public (IStateMachine, Invocation)? FindCall(ReadOnlyMemory<byte> packed)
     {
         var invocation = Read(packed, out var originalGroup);
+        var isMethod = FindMethod(packed) is not null;
         _reader.Forget();
-        return invocation is not null && !IsGroupOperation(invocation) && !MessageOperations.Has(invocation)
+        return invocation is not null && !isMethod && !IsGroupOperation(invocation) && !MessageOperations.Has(invocation)
             && FindMachine(invocation, originalGroup) is { } machine
             ? (machine, invocation)
             : null;

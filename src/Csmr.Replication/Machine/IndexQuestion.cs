@@ -6,11 +6,12 @@ namespace Csmr.Replication.Machine;
 /// <summary>Asks one replica whether it still builds the index of an operation. It is a read, and never enters the log (IX2).</summary>
 public static class IndexQuestion
 {
-    public static byte[] Pack(string operation)
+    /// <summary>Packs the question. Only that for a shared group names the <paramref name="service"/> with the index.</summary>
+    public static byte[] Pack(string operation, string? service = null)
     {
         var writer = WireWriter.Begin();
         writer.String(ReservedNames.GetName(CallKind.Index));
-        writer.Raw(Encoding.UTF8.GetBytes(operation));
+        writer.Raw(Encoding.UTF8.GetBytes(service is null ? operation : $"{operation} {service}"));
         return writer.Finish();
     }
 
@@ -23,9 +24,12 @@ public static class IndexQuestion
     internal static bool IsAwaited(IStateMachine machine, Invocation call) =>
         call.Operation.Access == OperationAccess.Read && machine is IIndexedStateMachine indexed && indexed.IsBuilding(call.Operation.Name);
 
-    internal static Outcome Answer(ReadOnlySpan<byte> body, IEnumerable<IStateMachine> machines)
+    internal static Outcome Answer(ReadOnlySpan<byte> body, Keys.KeyLocations locations)
     {
-        var operation = Encoding.UTF8.GetString(body);
+        var words = Encoding.UTF8.GetString(body).Split(' ');
+        var operation = words[0];
+        var machines = locations.Machines.Where(one => words.Length == 1 || one.OriginalGroup.Service.SequenceEqual(words[1]))
+            .Select(static one => one.Machine);
         var building = machines.OfType<IIndexedStateMachine>().Where(machine => machine.IsBuilding(operation)).ToList();
         var obstacle = building.ConvertAll(machine => machine.FindObstacle(operation)).Find(static reason => reason is not null);
         return obstacle is null ? Outcome.Done(Value.Of(building.Count > 0)) : Outcome.Done(Value.Of(true), Value.Of(obstacle));

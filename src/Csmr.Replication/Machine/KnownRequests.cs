@@ -15,10 +15,7 @@ public readonly record struct KnownRequests(SessionId Session, long LastSequence
         var writer = new WireWriter();
         foreach (var known in all)
         {
-            writer.UInt64(known.Session.High);
-            writer.UInt64(known.Session.Low);
-            writer.VarUInt((ulong)known.LastSequence);
-            writer.VarUInt((ulong)known.ExpiresAtMs);
+            known.Write(writer);
             if (writer.Length >= StateCut.PartBytes)
             {
                 yield return writer.ToArray();
@@ -39,9 +36,20 @@ public readonly record struct KnownRequests(SessionId Session, long LastSequence
         var all = new List<KnownRequests>();
         for (var reader = new WireReader(part); reader.Remaining > 0;)
         {
-            all.Add(new KnownRequests(new SessionId(reader.UInt64(), reader.UInt64()), reader.Number(), reader.Number()));
+            all.Add(Read(ref reader));
         }
 
         return all;
+    }
+
+    internal static KnownRequests Read(ref WireReader reader) =>
+        new(new SessionId(reader.UInt64(), reader.UInt64()), reader.Number(), reader.Number());
+
+    internal void Write(WireWriter writer)
+    {
+        writer.UInt64(Session.High);
+        writer.UInt64(Session.Low);
+        writer.VarUInt((ulong)LastSequence);
+        writer.VarUInt((ulong)ExpiresAtMs);
     }
 }

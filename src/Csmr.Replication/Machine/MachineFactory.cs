@@ -12,12 +12,12 @@ internal sealed class MachineFactory
     private readonly IBuilds? _builds;
 
     /// <summary>Begins with the server's first build.</summary>
-    /// <param name="type">The type of the state machine in this process.</param>
-    /// <param name="settings">Its settings.</param>
-    /// <param name="builds">Null if the host keeps no builds: <paramref name="type"/> then executes all entries.</param>
-    public MachineFactory(IStateMachineType type, MachineSettings settings, IBuilds? builds = null)
+    /// <param name="running">The code in this process.</param>
+    /// <param name="builds">Null if the host keeps no builds: <paramref name="running"/> then executes all entries.</param>
+    public MachineFactory(MachineBuild running, IBuilds? builds = null)
     {
-        (_running, _builds) = (new MachineBuild("", type, settings), builds);
+        _running = running;
+        _builds = builds;
         Use(null);
     }
 
@@ -70,16 +70,12 @@ internal sealed class MachineFactory
     /// <summary>Adds what an entity knows of its group.</summary>
     public ApplyContext Describe(in ApplyContext at, GroupId group) => at with { Group = group, Level = Level, Secret = Secret };
 
-    /// <summary>Makes a machine in its first state.</summary>
-    public IStateMachine Create() => Create(Version);
+    /// <summary>Makes a machine in its first state, for a state of an earlier version. Entities have only one.</summary>
+    public IStateMachine Create(int version) => Create(Code.Type, Code.Settings, version);
 
-    /// <summary>Makes a machine in its first state, for a state of an earlier version.</summary>
-    public IStateMachine Create(int version) => Create(Code, version);
-
-    /// <summary>Makes a machine of another build with the state of a given one, which stays as it is.</summary>
-    public static IStateMachine Convert(IStateMachine former, int version, MachineBuild next)
+    /// <summary>Gives a machine of another build the state of a given one, which stays as it is.</summary>
+    public static IStateMachine Inherit(IStateMachine former, IStateMachine machine)
     {
-        var machine = Create(next, version);
         if (machine is not IHeirStateMachine heir || !heir.TryInherit(former))
         {
             var snapshot = new WireWriter(4096);
@@ -90,9 +86,9 @@ internal sealed class MachineFactory
         return machine;
     }
 
-    private static IStateMachine Create(MachineBuild code, int version)
+    public static IStateMachine Create(IStateMachineType type, MachineSettings settings, int version)
     {
-        var machine = code.Type.Create(code.Settings);
+        var machine = type.Create(settings);
         if (version > MachineDefinition.FirstVersion)
         {
             machine.Raise(version);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines.RowMachines;
 
 namespace Csmr.Replication.Machine;
 
@@ -21,7 +22,9 @@ internal enum ImageKind : byte
 internal sealed class MachineImages(MachineFactory factory)
 {
     /// <summary>The most bytes that the images of one operation may have in a group: as many as a key that is moved.</summary>
-    public const int BytesMax = 4 << 20;
+    public const int BytesMax = IRecordingMachine.SavedBytesMax;
+
+    private IRecordingMachine? _recording;
 
     // Replicas with an earlier assembly of the machine make the same images until the group is raised.
     public ImageKind FindKind(IStateMachine machine) => factory.Version < factory.Definition.TakesBackSince ? ImageKind.Whole
@@ -40,6 +43,7 @@ internal sealed class MachineImages(MachineFactory factory)
         {
             case ImageKind.Own:
                 image.Raw(((IUndoableStateMachine)machine).Save(invocation, context).Span);
+                _recording = machine as IRecordingMachine;
                 break;
             case ImageKind.Keys:
                 WriteKeys((IDivisibleStateMachine)machine, [.. footprint.Items.ToArray().Where(static item => item.IsWrite)], image);
@@ -48,6 +52,22 @@ internal sealed class MachineImages(MachineFactory factory)
                 machine.Snapshot(new ImageWriter(image));
                 break;
         }
+    }
+
+    /// <summary>Must follow each <see cref="Save"/>, after the update. A machine of rows completes the image only now.</summary>
+    /// <returns>False if the image would have more bytes than a limit. The update is then undone, as if it had not been executed.</returns>
+    public bool TryEndSave(ref ReadOnlyMemory<byte>? image, long bytesMax)
+    {
+        var machine = _recording;
+        _recording = null;
+        if (machine is null || image is not { } begun)
+        {
+            return true;
+        }
+
+        var rest = machine.EndSave(bytesMax - begun.Length);
+        image = (byte[])[.. begun.Span, .. rest ?? []];
+        return rest is not null;
     }
 
     /// <summary>Returns what the machine has saved in an image of the kind <see cref="ImageKind.Own"/>.</summary>

@@ -10,11 +10,13 @@ public sealed class MachineView
     private readonly ViewHead _head;
     private readonly SessionsView _sessions;
     private readonly WireWriter _multicast;
-    private readonly StagedView? _staged;
+    private readonly Action<IBufferWriter<byte>> _staged;
     private readonly KeyLocationsView? _locations;
     private readonly IStateView _machine;
 
-    internal MachineView(ViewHead head, SessionsView sessions, WireWriter multicast, StagedView? staged, KeyLocationsView? locations, IStateView machine) =>
+    internal MachineView(
+        ViewHead head, SessionsView sessions, WireWriter multicast, Action<IBufferWriter<byte>> staged, KeyLocationsView? locations,
+        IStateView machine) =>
         (_head, _sessions, _multicast, _staged, _locations, _machine) = (head with { HasKeyLocations = locations is not null }, sessions, multicast, staged, locations, machine);
 
     /// <summary>The last applied slot.</summary>
@@ -36,10 +38,7 @@ public sealed class MachineView
         writer.MoveTo(output);
         _sessions.Write(output);
         output.Write(_multicast.Written);
-        writer.Clear();
-        writer.Bool(_staged is not null);
-        writer.MoveTo(output);
-        _staged?.Write(output, _head.Level);
+        _staged(output);
         _locations?.Write(output);
         _machine.Write(output);
     }

@@ -24,10 +24,9 @@ internal sealed class ReadExecutor(Executor executor)
             case CallKind.Steady when SteadyRead.Read(ReservedNames.GetBody(packed)) is { } steady:
                 return _steady.Answer(steady, multicast, last);
             case CallKind.Index:
-                var machines = executor.Locations.ReceivedMachines.Append(executor.OwnMachine);
-                return Executed(last, IndexQuestion.Answer(ReservedNames.GetBody(packed).Span, machines));
+                return Executed(last, IndexQuestion.Answer(ReservedNames.GetBody(packed).Span, executor.Locations));
             case CallKind.Usage:
-                return Executed(last, executor.Transfer.ReadUsage(executor.OwnMachine, executor.Locations));
+                return Executed(last, executor.Transfer.ReadUsage());
             default:
                 // Also for a broken query: the executor answers that with a fault.
                 return Execute(packed, multicast, last, nowMs);

@@ -4,6 +4,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Tables;
 using Csmr.Replication.Verifying;
 
 namespace Csmr.Replication.Machine;
@@ -44,14 +45,14 @@ public sealed class ReplicatedMachine
     /// <summary>All replicas need the same limits. Without a language, the group executes no composite operations.</summary>
     public ReplicatedMachine(
         IStateMachineType type, MachineSettings settings, SessionLimits? limits = null, GroupId group = default, ICompositeLanguage? language = null)
-        : this(new MachineFactory(type, settings), limits, group, language)
+        : this(new MachineFactory(new MachineBuild("", type, settings)), limits, group, language)
     {
     }
 
     /// <summary>Creates a machine that executes each entry with the build that the group has at that entry (G1).</summary>
     /// <remarks>If the server lacks that build, a <see cref="MissingBuildException"/> ends the use of the instance.</remarks>
-    public ReplicatedMachine(IStateMachineType type, MachineSettings settings, GroupId group, ICompositeLanguage? language, IBuilds? builds)
-        : this(new MachineFactory(type, settings, builds), limits: null, group, language)
+    public ReplicatedMachine(MachineBuild running, GroupId group, ICompositeLanguage? language, IBuilds? builds)
+        : this(new MachineFactory(running, builds), limits: null, group, language)
     {
     }
 
@@ -61,6 +62,7 @@ public sealed class ReplicatedMachine
         _executor = new Executor(_factory, group, _limits.RetentionMsMax);
         (_sessions, _multicast) = CreateState();
         _executor.Transfer.CaptureRequests = () => _sessions.Capture(Level).ListRequests();
+        _executor.Transfer.FindNextErasureStep = first => _sessions.FindNextErasureStep(first);
     }
 
     public Slot AppliedUpTo { get; private set; }
@@ -193,7 +195,7 @@ public sealed class ReplicatedMachine
             replies?.Add(_writer.Take());
         }
 
-        ChangeSessions();
+        _executor.Transfer.EndEntry(_sessions, Writes.Changes);
         Writes.EndEntry(slot, TimeMs);
         _isApplying = false;
     }
@@ -248,10 +250,10 @@ public sealed class ReplicatedMachine
     public void ListOutgoing(List<(GroupId To, long Oldest, long Newest)> into) => _multicast.Channels.ListOutgoing(into);
 
     /// <summary>Takes the state cuts made since the last call (R1). They are not part of the replicated state: each replica has its own.</summary>
-    public IReadOnlyList<StateCut> TakeCuts() => Take(_executor.Cuts);
+    public IReadOnlyList<StateCut> TakeCuts() => Take(_executor.Transfer.Cuts);
 
     /// <summary>Takes the ids of the verifications since the last call (<see cref="TransferOperations.Verify"/>).</summary>
-    public IReadOnlyList<string> TakeVerifications() => Take(_executor.Verifications);
+    public IReadOnlyList<string> TakeVerifications() => Take(_executor.Transfer.Verifications);
 
     /// <summary>Packs messages to another group, as a proposal for that group's log.</summary>
     /// <param name="after">The number of the last message that it is known to have received.</param>
@@ -282,10 +284,10 @@ public sealed class ReplicatedMachine
     public MachineView Capture() => Capture(static machine => machine.Capture());
 
     /// <summary>Captures the keys, to be read by another thread.</summary>
-    public KeySurvey SurveyKeys() => _executor.SurveyKeys();
+    public KeySurvey SurveyKeys() => new(_group, _executor.Locations, Counter);
 
     /// <summary>Captures the figures of its queues. Any thread may enumerate them.</summary>
-    public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => _executor.CaptureFigures(nowMs).SelectMany(static figures => figures);
+    public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => _executor.Locations.CaptureFigures(nowMs).SelectMany(static one => one);
 
     /// <summary>Replaces the whole state by a captured one.</summary>
     /// <param name="snapshot">The output of <see cref="MachineView.Write"/>.</param>
@@ -304,10 +306,10 @@ public sealed class ReplicatedMachine
         Invariant.Require(!_isApplying, "S10");
         var writer = new WireWriter(1024);
         _multicast.Snapshot(writer, Level);
-        var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build, Identity = _executor.Identity };
-        head = head with { Suspicion = Suspicion };
+        var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build };
+        head = head with { Identity = _executor.Transfer.Identity, Suspicion = Suspicion };
         var staged = _executor.Transfer.Capture(capture);
-        var own = capture(_executor.OwnMachine);
+        var own = capture(_executor.Locations.OwnMachine);
         return new MachineView(head, _sessions.Capture(Level), writer, staged, _executor.Locations.Capture(capture), own);
     }
 
@@ -318,10 +320,11 @@ public sealed class ReplicatedMachine
         _factory.Use(head.Build);
         _factory.Raise(Level, MachineVersion, _configuration.Secret);
         (_sessions, _multicast) = CreateState();
+        this.NoteLevel();
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
         _executor.Restore(ref reader, head.HasKeyLocations);
-        (AppliedUpTo, TimeMs, _executor.Identity) = (head.Slot, head.TimeMs, head.Identity);
+        (AppliedUpTo, TimeMs, _executor.Transfer.Identity) = (head.Slot, head.TimeMs, head.Identity);
         Suspicion = head.Suspicion;
         Writes.Restart(AppliedUpTo, TimeMs);
         Proof = new StateProof(isProven: false);
@@ -340,26 +343,6 @@ public sealed class ReplicatedMachine
         return (sessions, new AtomicMulticast(_group, _executor, sessions, _language));
     }
 
-    private void ChangeSessions()
-    {
-        var transfer = _executor.Transfer;
-        if (transfer.TakeErased() is var erased && erased != Slot.None)
-        {
-            _sessions.EraseUpTo(erased);
-            Writes.Changes?.EraseUpTo(erased.Number);
-        }
-
-        if (transfer.TakeDropped() is var dropped && dropped != Slot.None)
-        {
-            _sessions.DropUpTo(dropped);
-        }
-
-        foreach (var part in Take(transfer.BroughtRequests))
-        {
-            _sessions.Refuse(part);
-        }
-    }
-
     /// <summary>V1: the level at the slot decides the behaviour of all replicas, whatever newer levels their programs know.</summary>
     private void Reconfigure(Entry entry)
     {
@@ -368,6 +351,7 @@ public sealed class ReplicatedMachine
         _factory.Raise(Level, MachineVersion, _configuration.Secret);
         _sessions.Level = Level;
         _executor.Raise(before);
+        this.NoteLevel();
     }
 
     private void TakeNotice(ReadOnlyMemory<byte> proposal)

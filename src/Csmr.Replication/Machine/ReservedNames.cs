@@ -28,6 +28,9 @@ internal enum CallKind
 
     /// <summary>The <see cref="TransferOperations.UsageQuery"/>.</summary>
     Usage,
+
+    /// <summary>A <see cref="Keys.MethodCall"/>.</summary>
+    Method,
 }
 
 /// <summary>
@@ -39,6 +42,7 @@ internal static class ReservedNames
     private static readonly (CallKind Kind, string Name)[] Table =
     [
         (CallKind.MovedKey, "$at"),
+        (CallKind.Method, "$run"),
         (CallKind.HeldKeys, "$held"),
         (CallKind.RequestStatus, "$kept"),
         (CallKind.Changes, "$changes"),

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Csmr.Machines.Maps;
+using Csmr.Machines.RowMachines;
 
 namespace Csmr.Replication.Machine;
 
@@ -8,37 +10,47 @@ namespace Csmr.Replication.Machine;
 /// which it must not be executed. Its result is kept at least until then. So a repetition is answered from this table, or comes
 /// too late and is refused. It is never executed twice, even if clients' clocks are wrong.
 /// </summary>
-internal sealed class SessionTable(SessionLimits limits)
+internal sealed partial class SessionTable(SessionLimits limits)
 {
-    // Without their results.
-    private const int SingleBytes = 96;
+    /// <summary>
+    /// From <see cref="Levels.StoresWork"/> on, an entry drops at most so many rows of each kind. The others stay a little longer.
+    /// </summary>
+    public const int ExpiredAtOnce = 20_000;
+
+    // Without its results.
     private const int SessionBytes = 200;
+
+    private const int StalePlacesMax = 1000;
 
     // Below Levels.KeepsKeys.
     private const int EarlierResultsMax = 2_000_000;
 
-    // A session is in one of the two tables. Most sessions are idempotency keys, which have a single request.
-    private readonly SingleResults _singles = new();
+    // Each session that can be a single result is one, so all replicas have it in the same table. Most are idempotency keys.
+    private readonly SingleResults _singles = new(new TimedRows());
     private readonly OrderedMap<SessionId, Session> _sessions = new();
-    private readonly WireWriter _writer = new();
 
     // Each session with several requests is queued once, at its expiry or earlier.
-    private readonly PriorityQueue<SessionId, long> _expiries = new();
+    private PriorityQueue<SessionId, long> _expiries = new();
+
+    // Those of the sessions that are no rows.
     private int _results;
     private long _callerBytes;
 
     // Sessions with this owner are in no captured view and can be changed in place.
     private object _owner = new();
-    private LastRestore _lastRestore = new();
+    private Restores _restores = new();
     private long _timeMs;
 
     /// <inheritdoc cref="RestoredRequests"/>
-    public RestoredRequests Restored { get; private set; } = RestoredRequests.None;
+    public RestoredRequests Restored { get; } = new(new TimedRows());
 
     public SessionLimits Limits => limits;
 
     /// <summary>The group that has the table.</summary>
     public GroupId Group { get; init; }
+
+    /// <summary>SH5: tells whether a command may be about a service of a shared group.</summary>
+    public Func<Command, string, bool> IsAbout { get; set; } = static (_, _) => true;
 
     /// <summary>The group's level.</summary>
     public int Level { get; set; } = Levels.First;
@@ -46,32 +58,31 @@ internal sealed class SessionTable(SessionLimits limits)
     /// <summary>The memory that long answers take, in bytes.</summary>
     public long LongBytes { get; private set; }
 
-    /// <summary>About the memory of the answers that are kept for idempotency keys and for the sessions of clients.</summary>
-    public long CallerBytes => _callerBytes + ((long)SingleBytes * _singles.Count) + ((long)SessionBytes * _sessions.Count);
+    /// <summary>Whether single results and restored requests go to disk with the rows of the machine.</summary>
+    public bool AreStored
+    {
+        get => _singles.Rows.AreStored;
+        set => _singles.Rows.AreStored = Restored.Rows.AreStored = value;
+    }
+
+    /// <summary>The number of single results and restored requests.</summary>
+    public long RowCount => _singles.Rows.Count + Restored.Rows.Count;
+
+    /// <inheritdoc cref="IStoredStateMachine.RowBytes"/>
+    public long RowBytes => _singles.Rows.RowBytes + Restored.Rows.RowBytes;
+
+    /// <summary>The memory of the single results.</summary>
+    public long SingleBytes => _singles.Rows.HeldBytes;
+
+    /// <summary>About the memory of the other answers that are kept for idempotency keys and for the sessions of clients.</summary>
+    public long CallerBytes => _callerBytes + ((long)SessionBytes * _sessions.Count);
 
     /// <summary>About the memory of the other answers. Each stays until its gateway acknowledges it.</summary>
     public long GatewayBytes { get; private set; }
 
     /// <summary>No answer expires before this time.</summary>
-    public long FirstExpiryMs => Math.Min(_singles.FirstExpiryMs, _expiries.TryPeek(out _, out var expiryMs) ? expiryMs : long.MaxValue);
-
-    /// <summary>
-    /// Looks the sessions of the next commands up in advance, so that the processor loads many of them into its caches at once, before <see cref="IsNew"/>
-    /// needs them.
-    /// </summary>
-    public void Prefetch(ReadOnlySpan<Command> commands)
-    {
-        var last = SessionId.None;
-        foreach (ref readonly var command in commands)
-        {
-            // Commands without an idempotency key have consecutive numbers in their gateway's session.
-            if (command.Id.Session != last)
-            {
-                last = command.Id.Session;
-                _singles.TryGet(last, out _);
-            }
-        }
-    }
+    public long FirstExpiryMs => Math.Min(
+        Math.Min(_singles.Rows.FirstAtMs, Restored.Rows.FirstAtMs), _expiries.TryPeek(out _, out var expiryMs) ? expiryMs : long.MaxValue);
 
     /// <summary>Decides whether a command is new.</summary>
     /// <param name="reply">The answer, unless it is to be executed.</param>
@@ -90,7 +101,7 @@ internal sealed class SessionTable(SessionLimits limits)
             if (session.Results.TryGet((command.Id.Sequence, command.Id.Step), out var kept))
             {
                 reply = Command.AreSame(kept.Fingerprint, GetFingerprint(command), Level)
-                    ? MakeRepeatedReply(command.Id, kept.Reply)
+                    ? MakeRepeatedReply(command, kept.Reply)
                     : new CommandReply(CommandReplyKind.IdReused, Slot.None, null);
                 return false;
             }
@@ -102,7 +113,8 @@ internal sealed class SessionTable(SessionLimits limits)
             return false;
         }
 
-        if (_results >= limits.ResultsMax || (_results >= EarlierResultsMax && Level < Levels.KeepsKeys))
+        var results = _results + _singles.Rows.Count;
+        if (results >= limits.ResultsMax || (results >= EarlierResultsMax && Level < Levels.KeepsKeys))
         {
             reply = new CommandReply(CommandReplyKind.SessionsFull, Slot.None, null);
             return false;
@@ -120,15 +132,16 @@ internal sealed class SessionTable(SessionLimits limits)
     /// </summary>
     /// <param name="originalGroup">Null if the request's key was never moved.</param>
     public ulong Qualify(ulong fingerprint, GroupId? originalGroup) =>
-        originalGroup is { } original && Level >= Levels.KeepsKeys && GetService(original) is var service && service != GetService(Group)
-            ? fingerprint ^ Fingerprint(Encoding.UTF8.GetBytes(service))
+        originalGroup is { } original && Level >= Levels.KeepsKeys && !original.Service.SequenceEqual(Group.Service)
+            ? fingerprint ^ Fingerprint(Encoding.UTF8.GetBytes(original.Service.ToString()))
             : fingerprint;
 
     /// <summary>Finds the kept result of a request, even if it has expired.</summary>
+    /// <param name="isAbout">Tells whether the request may be about a service; null if it may be about each.</param>
     /// <returns>The answer and the fingerprint of the content; null if nothing is kept.</returns>
-    public (CommandReply Reply, ulong Fingerprint)? Find(RequestId id) =>
+    public (CommandReply Reply, ulong Fingerprint)? Find(RequestId id, Predicate<string>? isAbout = null) =>
         TryGet(id.Session, out var session) && session.Results.TryGet((id.Sequence, id.Step), out var kept)
-            ? (MakeRepeatedReply(id, kept.Reply), kept.Fingerprint)
+            ? (MakeRepeatedReply(id, kept.Reply, isAbout), kept.Fingerprint)
             : null;
 
     /// <summary>Finds the kept answer of a request as it was given, even if a restore has superseded it.</summary>
@@ -146,15 +159,18 @@ internal sealed class SessionTable(SessionLimits limits)
         var latestMs = _timeMs + limits.RetentionMsMax;
         var unknown = requests.Where(known => known.ExpiresAtMs > _timeMs && !IsRestored(new RequestId(known.Session, known.LastSequence))
             && !(known.LastSequence == 1 && TryGet(known.Session, out var session) && session.FindLastSequence() == 1));
-        Restored = Restored.With(unknown.Select(known => known with { ExpiresAtMs = Math.Min(known.ExpiresAtMs, latestMs) }));
+        foreach (var known in unknown)
+        {
+            Restored.Add(known with { ExpiresAtMs = Math.Min(known.ExpiresAtMs, latestMs) });
+        }
     }
 
     /// <summary>R3: a restore has replaced the state that all earlier answers are about.</summary>
-    /// <param name="by">The request that did so.</param>
-    public void OnStateReplaced(Slot at, RequestId by) => _lastRestore = new LastRestore(at, by);
+    /// <param name="service">In a shared group, the service whose state it was.</param>
+    public void OnStateReplaced(Slot at, RequestId by, string? service = null) => _restores.Add(service, new LastRestore(at, by));
 
     /// <summary>R3: a request has got its answer. The answer may be kept later, when it is released.</summary>
-    public void OnExecuted(RequestId id, Slot slot) => _lastRestore.OnExecuted(id, slot, Level);
+    public void OnExecuted(RequestId id, Slot slot) => _restores.OnExecuted(id, slot, Level);
 
     /// <summary>Keeps the result of a command that was executed, and drops those that its session has acknowledged.</summary>
     public void Keep(in Command command, Slot slot, Outcome outcome) =>
@@ -165,10 +181,9 @@ internal sealed class SessionTable(SessionLimits limits)
     public void Keep(in Command command, ulong fingerprint, in CommandReply reply)
     {
         var kept = new KeptResult(fingerprint, reply);
-        if (SingleResult.TryMake(command.Id, command.AcknowledgedBelow, command.ExpiresAtMs, kept, _writer, out var single)
+        if (SingleResult.Of((command.Id.Sequence, command.Id.Step), command.AcknowledgedBelow, command.ExpiresAtMs, kept) is { } single
             && !_sessions.Contains(command.Id.Session) && _singles.TryAdd(command.Id.Session, single))
         {
-            _results++;
             return;
         }
 
@@ -187,14 +202,15 @@ internal sealed class SessionTable(SessionLimits limits)
         session.Results.Set((command.Id.Sequence, command.Id.Step), kept);
         session.Acknowledge(command.AcknowledgedBelow);
         Count(command.Id.Session, session, sign: 1);
+        MakeSingleIfShort(command.Id.Session, session);
     }
 
     /// <summary>Drops the sessions whose time is over.</summary>
     public void Expire(long timeMs)
     {
         _timeMs = timeMs;
-        Restored = Restored.Expire(timeMs);
-        _results -= _singles.Expire(timeMs);
+        Restored.Rows.RemoveDue(timeMs, ExpiredAtOnce);
+        _singles.Rows.RemoveDue(timeMs, Level >= Levels.StoresWork ? ExpiredAtOnce : int.MaxValue);
         while (_expiries.TryPeek(out var id, out var expiresAtMs) && expiresAtMs <= timeMs)
         {
             _expiries.Dequeue();
@@ -208,65 +224,45 @@ internal sealed class SessionTable(SessionLimits limits)
                 Count(id, session, sign: -1);
             }
         }
-    }
 
-    /// <summary>ER1: replaces the answers up to a slot that may have data. Their requests stay known, so none is executed again.</summary>
-    public void EraseUpTo(Slot last)
-    {
-        foreach (var (id, single) in _singles.Capture().InOrder())
+        // A session whose answer was dropped has become a row, and its place in the queue would stay until it expires.
+        if (_expiries.Count > (2 * _sessions.Count) + StalePlacesMax)
         {
-            if (single.ToSession(_owner).Results.All().First().Value.Erase(last) is { } erased)
-            {
-                _singles.Remove(id, out _);
-                SingleResult.TryMake(new RequestId(id, 1, 0), acknowledgedBelow: 0, single.ExpiresAtMs, erased, _writer, out var shorter);
-                _singles.TryAdd(id, shorter);
-            }
-        }
-
-        foreach (var (id, session) in _sessions.Copy().All())
-        {
-            EraseUpTo(last, id, session);
+            _expiries = new(_sessions.All().Where(static one => one.Value.ExpiresAtMs > 0)
+                .Select(static one => (one.Key, one.Value.ExpiresAtMs)));
         }
     }
 
-    /// <summary>
-    /// Frees memory: replaces the callers' answers up to a slot, except those of a <see cref="SingleResult"/>. Each idempotency key becomes
-    /// one of these.
-    /// </summary>
-    public void DropUpTo(Slot last)
+    /// <summary>Adds the row that <see cref="IsNew"/> would read from the disk.</summary>
+    public void ListColdRows(SessionId id, List<(IRowsOnDisk Rows, byte[] Key)> into)
     {
-        foreach (var (id, session) in _sessions.Copy().All().Where(static one => !GatewayMark.IsOn(one.Key)))
+        if (_singles.Rows.Count > 0 && !_sessions.Contains(id))
         {
-            // Only a snapshot makes a single result of some short answers, so replicas differ in which table has them.
-            if (TryMakeSingle(id, session, out _))
-            {
-                continue;
-            }
-
-            EraseUpTo(last, id, session);
-            if (_sessions.TryGet(id, out var erased) && TryMakeSingle(id, erased, out var single))
-            {
-                _sessions.Remove(id);
-                Count(id, erased, sign: -1);
-                _singles.TryAdd(id, single);
-                _results++;
-            }
+            _singles.Rows.AddIfCold(id.ToKey(), into);
         }
+    }
+
+    /// <inheritdoc cref="StoredMap.Freeze"/>
+    public void Freeze()
+    {
+        _singles.Rows.Freeze();
+        Restored.Rows.Freeze();
     }
 
     /// <summary>Captures the table without a copy. After that, a session is copied before its first change.</summary>
     public SessionsView Capture(int level)
     {
         _owner = new object();
-        var restored = level >= Levels.KeepsKeys ? Restored : null;
-        return new SessionsView(_lastRestore.Pack(level), _singles.Capture(), _sessions.Copy(), restored);
+        var restored = level >= Levels.KeepsKeys ? new RestoredRequests(Restored.Rows.Copy()) : null;
+        return new SessionsView(_restores.Pack(level), new SingleResults(_singles.Rows.Copy()), _sessions.Copy(), restored);
     }
 
     /// <summary>Reads the output of <see cref="SessionsView.Write"/>, into a table just made.</summary>
     /// <exception cref="WireFormatException">The bytes are no table.</exception>
     public void Restore(ref WireReader reader, int level)
     {
-        _lastRestore = LastRestore.Read(ref reader, level);
+        _restores = Restores.Read(ref reader, level);
+        using var singles = _singles.Rows.Load(ref reader);
         SessionId? last = null;
         for (var left = reader.Count(Session.BytesMin); left > 0; left--)
         {
@@ -274,10 +270,9 @@ internal sealed class SessionTable(SessionLimits limits)
             var session = Session.Read(ref reader, _owner);
             SnapshotRules.Require(last is null || last.Value.CompareTo(id) < 0, "the sessions are not in order");
             last = id;
-            if (TryMakeSingle(id, session, out var single))
+            if (SingleResult.Of(session) is { } single)
             {
-                _singles.TryAdd(id, single);
-                _results++;
+                singles.Append(id.ToKey(), single.ExpiresAtMs, single.Packed.Span);
             }
             else
             {
@@ -290,7 +285,16 @@ internal sealed class SessionTable(SessionLimits limits)
             }
         }
 
-        Restored = level >= Levels.KeepsKeys ? RestoredRequests.Read(ref reader) : Restored;
+        singles.Finish();
+        if (AreStored && reader.IsHead())
+        {
+            _singles.Rows.ReadMaps(ref reader);
+            Restored.Rows.ReadMaps(ref reader);
+        }
+        else if (level >= Levels.KeepsKeys)
+        {
+            Restored.Read(ref reader);
+        }
     }
 
     /// <summary>Computes a fingerprint (FNV-1a, 64 bits). It reveals an id that is reused for another request.</summary>
@@ -304,9 +308,6 @@ internal sealed class SessionTable(SessionLimits limits)
 
         return hash;
     }
-
-    // A group has the name of its service, and a partition also a dot and more.
-    private static string GetService(GroupId group) => group.Name.Split('.')[0];
 
     private bool IsRestored(RequestId id) => !GatewayMark.IsOn(id.Session) && Restored.Has(id, _timeMs);
 
@@ -324,36 +325,26 @@ internal sealed class SessionTable(SessionLimits limits)
         }
     }
 
-    private void EraseUpTo(Slot last, SessionId id, Session session)
+    private void MakeSingleIfShort(SessionId id, Session session)
     {
-        foreach (var (request, kept) in session.Results.Copy().All())
+        if (SingleResult.Of(session) is { } single)
         {
-            if (kept.Erase(last) is { } erased)
-            {
-                var writable = GetWritable(id);
-                Count(id, writable, sign: -1);
-                writable.Results.Set(request, erased);
-                Count(id, writable, sign: 1);
-            }
+            _sessions.Remove(id);
+            Count(id, session, sign: -1);
+            _singles.TryAdd(id, single);
         }
     }
 
-    private bool TryMakeSingle(SessionId id, Session session, out SingleResult single)
-    {
-        single = default;
-        return session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
-            && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out single);
-    }
+    private CommandReply MakeRepeatedReply(Command command, in CommandReply reply) =>
+        MakeRepeatedReply(command.Id, reply, service => IsAbout(command, service));
 
     // A restore may have undone the effect, so a repetition must not rely on the old answer.
-    private CommandReply MakeRepeatedReply(RequestId id, in CommandReply reply) =>
-        reply.Outcome is not null && _lastRestore.Supersedes(id, reply.Slot)
-            ? new CommandReply(CommandReplyKind.Superseded, Slot.None, null)
-            : reply;
+    private CommandReply MakeRepeatedReply(RequestId id, in CommandReply reply, Predicate<string>? isAbout) =>
+        reply.Outcome is not null && _restores.Supersedes(id, reply.Slot, isAbout) ? CommandReply.Of(CommandReplyKind.Superseded) : reply;
 
     private bool TryGet(SessionId id, [MaybeNullWhen(false)] out Session session)
     {
-        if (!_sessions.TryGet(id, out session) && _singles.TryGet(id, out var single))
+        if (!_sessions.TryGet(id, out session) && _singles.Find(id) is { } single)
         {
             session = single.ToSession(_owner);
         }
@@ -370,10 +361,10 @@ internal sealed class SessionTable(SessionLimits limits)
             {
                 session = session.CopyFor(_owner);
             }
-            else if (_singles.Remove(id, out var single))
+            else if (_singles.Find(id) is { } single)
             {
                 session = single.ToSession(_owner);
-                _results--;
+                _singles.Remove(id);
                 Count(id, session, sign: 1);
                 _expiries.Enqueue(id, session.ExpiresAtMs);
             }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Replication.Machine;
 
@@ -8,15 +9,16 @@ namespace Csmr.Replication.Machine;
 /// <param name="sessions">The others.</param>
 /// <param name="restored">The requests from checkpoints; null below <see cref="Levels.KeepsKeys"/>.</param>
 internal sealed class SessionsView(
-    byte[] lastRestore, SingleResults.View singles, OrderedMap<SessionId, Session> sessions, RestoredRequests? restored)
+    byte[] lastRestore, SingleResults singles, OrderedMap<SessionId, Session> sessions, RestoredRequests? restored)
 {
-    /// <summary>Writes the sessions ordered by id.</summary>
+    /// <summary>Writes the sessions ordered by id. A head has only those that are no rows, and names the maps of the others.</summary>
     public void Write(IBufferWriter<byte> output)
     {
         output.Write(lastRestore);
         var writer = new WireWriter();
-        writer.VarUInt((uint)(singles.Count + sessions.Count));
-        foreach (var (id, single, session) in InOrder())
+        var namesMaps = singles.Rows.AreStored && output.IsHead();
+        writer.VarUInt((ulong)((namesMaps ? 0 : singles.Rows.Count) + sessions.Count));
+        foreach (var (id, single, session) in InOrder(namesMaps ? [] : singles.List()))
         {
             writer.UInt64(id.High);
             writer.UInt64(id.Low);
@@ -32,12 +34,21 @@ internal sealed class SessionsView(
             SnapshotRules.FlushPiece(writer, output);
         }
 
-        restored?.Write(writer, output);
+        if (namesMaps)
+        {
+            singles.Rows.WriteMaps(writer, output);
+            restored!.Rows.WriteMaps(writer, output);
+        }
+        else
+        {
+            restored?.Write(writer, output);
+        }
+
         writer.MoveTo(output);
     }
 
     /// <summary>Lists the requests of the callers' sessions, ordered by id, and then the restored ones.</summary>
-    public IEnumerable<KnownRequests> ListRequests() => InOrder()
+    public IEnumerable<KnownRequests> ListRequests() => InOrder(singles.List())
         .Where(static one => !GatewayMark.IsOn(one.Id))
         .Select(static one => one.Session is { } session
             ? new KnownRequests(one.Id, session.FindLastSequence(), session.ExpiresAtMs)
@@ -45,11 +56,11 @@ internal sealed class SessionsView(
         .Concat(restored?.All ?? []);
 
     // Each one has a session, or else a single result.
-    private IEnumerable<(SessionId Id, SingleResult Single, Session? Session)> InOrder()
+    private IEnumerable<(SessionId Id, SingleResult Single, Session? Session)> InOrder(IEnumerable<(SessionId, SingleResult)> listed)
     {
         using var session = sessions.All().GetEnumerator();
         var hasSession = session.MoveNext();
-        foreach (var (id, single) in singles.InOrder())
+        foreach (var (id, single) in listed)
         {
             for (; hasSession && session.Current.Key.CompareTo(id) < 0; hasSession = session.MoveNext())
             {

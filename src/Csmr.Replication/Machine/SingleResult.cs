@@ -1,13 +1,14 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
+using Csmr.Machines.Maps;
 
 namespace Csmr.Replication.Machine;
 
 /// <summary>
-/// The short result of a session with a single request. Every idempotency key is such a session, and there may be
-/// millions of them. So it is a value without references, which costs the garbage collector nothing.
+/// A session that has nothing but a short answer to its first request. Each idempotency key is such a session, and there may be millions
+/// of them. So it is a row, which can be on disk.
 /// </summary>
-internal readonly struct SingleResult
+/// <param name="ExpiresAtMs">The time of the row.</param>
+/// <param name="Packed">The value of the row: the fingerprint, and the answer.</param>
+internal readonly record struct SingleResult(long ExpiresAtMs, ReadOnlyMemory<byte> Packed)
 {
     private const int ReplyBytesMax = 31;
 
@@ -15,49 +16,32 @@ internal readonly struct SingleResult
     private const long Sequence = 1;
     private const int Step = 0;
 
-    private readonly ulong _fingerprint;
-    private readonly byte _replyBytes;
-    private readonly Packed _reply;
+    public static SingleResult Of(MapRow row) => new(row.Version, row.Value);
 
-    private SingleResult(long expiresAtMs, ulong fingerprint, ReadOnlySpan<byte> reply)
-    {
-        (ExpiresAtMs, _fingerprint, _replyBytes) = (expiresAtMs, fingerprint, (byte)reply.Length);
-        reply.CopyTo(_reply);
-    }
-
-    /// <summary>The expiry.</summary>
-    public long ExpiresAtMs { get; }
-
-    [UnscopedRef]
-    private ReadOnlySpan<byte> Reply => ((ReadOnlySpan<byte>)_reply)[.._replyBytes];
-
-    /// <summary>Makes a single result, if the session has nothing but a short answer to its first request.</summary>
-    /// <param name="id">The request.</param>
+    /// <summary>Makes one from a request and its result; null if its session cannot be one.</summary>
     /// <param name="acknowledgedBelow">The caller has all results below this sequence.</param>
-    /// <param name="expiresAtMs">The expiry.</param>
-    /// <param name="kept">The result.</param>
-    /// <param name="writer">A buffer to pack the answer.</param>
-    /// <param name="single">It.</param>
-    /// <returns>Whether there is a single result.</returns>
-    public static bool TryMake(RequestId id, long acknowledgedBelow, long expiresAtMs, in KeptResult kept, WireWriter writer, out SingleResult single)
+    public static SingleResult? Of((long Sequence, int Step) request, long acknowledgedBelow, long expiresAtMs, in KeptResult kept)
     {
-        single = default;
-        if (id.Sequence != Sequence || id.Step != Step || acknowledgedBelow != 0 || expiresAtMs <= 0)
+        if (request != (Sequence, Step) || acknowledgedBelow != 0 || expiresAtMs <= 0 || kept.Bytes.Long > 0)
         {
-            return false;
+            return null;
         }
 
-        writer.Clear();
+        var writer = WireWriter.Begin();
+        writer.UInt64(kept.Fingerprint);
         CommandBatch.WriteReply(kept.Reply, writer);
-        if (writer.Length > ReplyBytesMax)
-        {
-            writer.Release();
-            return false;
-        }
-
-        single = new SingleResult(expiresAtMs, kept.Fingerprint, writer.Written);
-        return true;
+        var packed = writer.Finish();
+        return packed.Length <= sizeof(ulong) + ReplyBytesMax ? new SingleResult(expiresAtMs, packed) : null;
     }
+
+    /// <inheritdoc cref="Of(ValueTuple{long, int}, long, long, in KeptResult)"/>
+    public static SingleResult? Of(Session session) =>
+        session is { AcknowledgedBelow: 0, Results.Count: 1 } && session.Results.TryGet((Sequence, Step), out var kept)
+            ? Of((Sequence, Step), acknowledgedBelow: 0, session.ExpiresAtMs, kept)
+            : null;
+
+    /// <inheritdoc cref="KeptResult.Erase"/>
+    public SingleResult? Erase(Slot last) => Unpack().Erase(last) is { } erased ? Of((Sequence, Step), 0, ExpiresAtMs, erased) : null;
 
     /// <summary>Writes the same as <see cref="Session.Write"/> for such a session.</summary>
     public void Write(WireWriter writer)
@@ -67,24 +51,21 @@ internal readonly struct SingleResult
         writer.VarUInt(1);
         writer.VarUInt((ulong)Sequence);
         writer.VarUInt(Step);
-        writer.UInt64(_fingerprint);
-        writer.Raw(Reply);
+        writer.Raw(Packed.Span);
     }
 
     /// <summary>Converts it into a session that can have more requests.</summary>
     /// <param name="owner">The epoch of the table in which it may be changed in place.</param>
-    /// <returns>The session.</returns>
     public Session ToSession(object owner)
     {
-        var reader = new WireReader(Reply.ToArray());
         var session = new Session(owner) { ExpiresAtMs = ExpiresAtMs };
-        session.Results.Set((Sequence, Step), new KeptResult(_fingerprint, CommandBatch.ReadReply(ref reader)));
+        session.Results.Set((Sequence, Step), Unpack());
         return session;
     }
 
-    [InlineArray(ReplyBytesMax)]
-    private struct Packed
+    private KeptResult Unpack()
     {
-        private byte _first;
+        var reader = new WireReader(Packed.ToArray());
+        return new KeptResult(reader.UInt64(), CommandBatch.ReadReply(ref reader));
     }
 }

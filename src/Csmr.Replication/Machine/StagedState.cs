@@ -10,8 +10,8 @@ namespace Csmr.Replication.Machine;
 /// </summary>
 /// <param name="id">The id of the restore.</param>
 /// <param name="version">The version of the machine that has written it.</param>
-/// <param name="factory">Makes the state machines.</param>
-internal sealed class StagedState(string id, int version, MachineFactory factory)
+/// <param name="create">Makes a machine of the shard, in a build and at a version.</param>
+internal sealed class StagedState(string id, int version, MachineFactory factory, Func<MachineBuild, int, IStateMachine> create)
 {
     // A machine with items takes each part at once. For other machines, the pieces of the snapshot are collected.
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
@@ -30,7 +30,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
     /// <exception cref="WireFormatException">The machine refuses the part. The whole state is unusable then.</exception>
     public void Load(ReadOnlyMemory<byte> part)
     {
-        if ((_machine ??= factory.Create(_version)) is IItemizedStateMachine itemized)
+        if ((_machine ??= create(factory.Code, _version)) is IItemizedStateMachine itemized)
         {
             foreach (var item in StateCut.ReadItems(part))
             {
@@ -49,7 +49,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
     /// <exception cref="WireFormatException">The parts do not make a valid state.</exception>
     public IStateMachine Build()
     {
-        _machine ??= factory.Create(_version);
+        _machine ??= create(factory.Code, _version);
         if (_pieces.Count > 0)
         {
             _machine.Restore(SnapshotPieces.Join(_pieces));
@@ -65,7 +65,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
     }
 
     /// <summary>Gives the received parts to a machine of another build. If that throws, nothing has changed.</summary>
-    public void Convert(MachineBuild next) => _machine = _machine is null ? null : MachineFactory.Convert(_machine, _version, next);
+    public void Convert(MachineBuild next) => _machine = _machine is null ? null : MachineFactory.Inherit(_machine, create(next, _version));
 
     /// <summary>Captures the state. Any thread may write it.</summary>
     public StagedView Capture(Func<IStateMachine, IStateView> capture) => _pieces.Count > 0 || _machine is null
@@ -74,15 +74,15 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
 
     /// <summary>Reads the output of <see cref="StagedView.Write"/>.</summary>
     /// <exception cref="WireFormatException">The bytes are no such state.</exception>
-    public static StagedState Read(ref WireReader reader, MachineFactory factory)
+    public static StagedState Read(ref WireReader reader, MachineFactory factory, Func<MachineBuild, int, IStateMachine> create)
     {
         var id = reader.String();
         var version = factory.Level >= Replay.StagesVersions ? reader.Number() : MachineDefinition.FirstVersion;
         SnapshotRules.Require(version >= MachineDefinition.FirstVersion && version <= factory.Version, $"a state of version {version} is staged in a group of version {factory.Version}");
-        var staged = new StagedState(id, (int)version, factory) { Parts = reader.Number() };
+        var staged = new StagedState(id, (int)version, factory, create) { Parts = reader.Number() };
         if (reader.Bool())
         {
-            staged._machine = factory.Create(staged._version);
+            staged._machine = create(factory.Code, staged._version);
             SnapshotPieces.Restore(staged._machine, ref reader);
         }
         else

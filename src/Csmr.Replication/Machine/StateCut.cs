@@ -32,14 +32,27 @@ public sealed class StateCut
         Parts.Concat(KnownRequests.Pack(Requests).SelectMany(static (part, at) => at == 0 ? [[], part] : new[] { part }));
 
     /// <summary>Cuts the state of a group: first that of its machine, then the received keys. A part with the original group's name comes before the keys of each group.</summary>
+    /// <param name="services">The services that are wanted of a shared group; null for all.</param>
     internal static StateCut Make(
-        string id, Slot slot, int level, IStateMachine machine, KeyLocations locations, IEnumerable<KnownRequests> requests)
+        string id, Slot slot, int level, KeyLocations locations, string[]? services, IEnumerable<KnownRequests> requests)
     {
-        var own = level >= Levels.DescribesClasses && machine is IHeirStateMachine heir
-            ? Pack(heir.CaptureDescribedItems(), isDescribed: true)
-            : ListParts(machine);
-        var received = machine is IItemizedStateMachine ? Pack(locations.CaptureReceivedItems()) : [];
-        return new StateCut(id, slot, own.Concat(received), requests);
+        // The description of a class comes before all its keys.
+        var wanted = locations.Machines.Where(one => services?.Contains(one.OriginalGroup.Service.ToString()) != false)
+            .OrderBy(one => !locations.Shards.Has(one.OriginalGroup));
+        List<IEnumerable<byte[]>> parts = [];
+        foreach (var (originalGroup, machine) in wanted)
+        {
+            if (!ReferenceEquals(machine, locations.OwnMachine))
+            {
+                parts.Add([PackOriginalGroup(originalGroup)]);
+            }
+
+            parts.Add(level >= Levels.DescribesClasses && locations.Shards.Has(originalGroup) && machine is IHeirStateMachine heir
+                ? Pack(heir.CaptureDescribedItems(), isDescribed: true)
+                : ListParts(machine));
+        }
+
+        return new StateCut(id, slot, parts.SelectMany(static one => one), requests);
     }
 
     /// <summary>Whether two machines have the same state. Items are read only up to the first difference.</summary>
@@ -95,19 +108,12 @@ public sealed class StateCut
     private static IEnumerable<byte[]> ListParts(IStateMachine machine) =>
         machine is IItemizedStateMachine itemized ? Pack(itemized.CaptureItems()) : Slice(machine.Capture());
 
-    private static IEnumerable<byte[]> Pack(IReadOnlyList<(GroupId OriginalGroup, IEnumerable<StateItem> Items)> received)
+    private static byte[] PackOriginalGroup(GroupId originalGroup)
     {
-        foreach (var (originalGroup, items) in received)
-        {
-            var writer = new WireWriter(64);
-            writer.Byte(OriginalGroupMark);
-            writer.String(originalGroup.Name);
-            yield return writer.ToArray();
-            foreach (var part in Pack(items))
-            {
-                yield return part;
-            }
-        }
+        var writer = new WireWriter(64);
+        writer.Byte(OriginalGroupMark);
+        writer.String(originalGroup.Name);
+        return writer.ToArray();
     }
 
     // A reader may go on at another replica, whose release may write a longer description. So that one ends its part.

@@ -8,12 +8,17 @@ internal sealed class SteadyReads(Executor executor)
 {
     private const int MarksMax = 256;
 
-    // For each marked slot, a mark of each machine of the group. No undecided write was pending at such a slot.
-    private readonly OrderedDictionary<Slot, IndexMark[]> _marks = [];
+    // For each marked slot, a mark of each machine of a service. No undecided write was pending at such a slot.
+    private readonly OrderedDictionary<(GroupId? Shard, Slot Slot), IndexMark[]> _marks = [];
 
     public CommandReply Answer(SteadyRead read, AtomicMulticast multicast, in ApplyContext last)
     {
-        IIndexedStateMachine[] machines = [.. executor.Machines.Select(static one => one.Machine).OfType<IIndexedStateMachine>()];
+        var code = executor.Shards.FindCode(executor.FindShard(read.Query));
+        IIndexedStateMachine[] machines =
+        [
+            .. executor.Locations.Machines.Where(one => ReferenceEquals(executor.Shards.FindCode(one.OriginalGroup), code))
+                .Select(static one => one.Machine).OfType<IIndexedStateMachine>(),
+        ];
         if (executor.Read(read.Query, out _) is not { Operation.Spread.UsesOnlyIndex: true } query
             || Array.Exists(machines, machine => machine.IsBuilding(query.Operation.Name))
             || multicast.MustBeOrdered(read.Query))
@@ -21,8 +26,8 @@ internal sealed class SteadyReads(Executor executor)
             return CommandReply.Of(CommandReplyKind.MustBeOrdered);
         }
 
-        var isSteady = IsSteady(machines, query, read.Since, last.Slot);
-        _marks.TryAdd(last.Slot, Array.ConvertAll(machines, static machine => machine.MarkIndexes()));
+        var isSteady = IsSteady(machines, query, (code?.Shard, read.Since), last.Slot);
+        _marks.TryAdd((code?.Shard, last.Slot), Array.ConvertAll(machines, static machine => machine.MarkIndexes()));
         if (_marks.Count > MarksMax)
         {
             _marks.RemoveAt(0);
@@ -32,12 +37,12 @@ internal sealed class SteadyReads(Executor executor)
         return new CommandReply(CommandReplyKind.Executed, last.Slot, outcome);
     }
 
-    private bool IsSteady(IIndexedStateMachine[] machines, Invocation query, Slot since, Slot now)
+    private bool IsSteady(IIndexedStateMachine[] machines, Invocation query, (GroupId? Shard, Slot Slot) since, Slot now)
     {
         try
         {
             return _marks.TryGetValue(since, out var marks) && marks.Length == machines.Length
-                && (since == now || machines.Zip(marks).All(pair => pair.First.HasKeptAnswer(query, pair.Second)));
+                && (since.Slot == now || machines.Zip(marks).All(pair => pair.First.HasKeptAnswer(query, pair.Second)));
         }
         catch (Exception exception) when (exception is not InvariantBrokenException)
         {

@@ -25,6 +25,7 @@ public static class TransferOperations
     public const string Verify = "$verify";
 
     /// <summary>ER1: drops the content of the kept answers up to a slot, at the end of the entry. Answers the entry's slot.</summary>
+    /// <remarks>If idempotency keys are left, a second field has the argument <c>from</c> for the next call.</remarks>
     public const string Erase = "$erase";
 
     /// <summary>Drops the longer answers that are kept for callers, up to a slot. Their requests stay known.</summary>
@@ -48,16 +49,19 @@ public static class TransferOperations
     /// <summary>Cancels a restore.</summary>
     public const string Discard = "$discard";
 
+    /// <summary>Deletes the entities of a service that has left the build of a shared group. Answers false if the build has it.</summary>
+    public const string DropService = "$drop-service";
+
     /// <summary>Gives the group the identity of its cluster, unless it has one. Answers the one that it has.</summary>
     public const string Identify = "$identify";
 
     /// <summary>The code of a refusal: the restore is for a new cluster, and the group is used (R4).</summary>
     public const string Used = "restore.used";
 
-    /// <summary>Finds the location of keys, and the part of them that one move can take (<see cref="Keys.KeyLocations.Locate"/>).</summary>
+    /// <summary>Finds the location of keys, and the part of them that one move can take (<see cref="Keys.KeyMoves.Locate"/>).</summary>
     public const string Locate = "$locate";
 
-    /// <summary>Packs a range of keys for another group; the state stays as it is (<see cref="Keys.KeyLocations.Export"/>).</summary>
+    /// <summary>Packs a range of keys for another group; the state stays as it is (<see cref="Keys.KeyMoves.Export"/>).</summary>
     public const string Export = "$export";
 
     /// <summary>Takes keys that another group has packed.</summary>
@@ -66,8 +70,11 @@ public static class TransferOperations
     /// <summary>Deletes keys that another group has taken.</summary>
     public const string Release = "$release";
 
-    /// <summary>Notes the new location of own keys that were moved on (<see cref="Keys.KeyLocations.Note"/>).</summary>
+    /// <summary>Notes the new location of own keys that were moved on (<see cref="Keys.KeyMoves.Note"/>).</summary>
     public const string Note = "$note";
+
+    /// <summary>The code of a refusal: an erasure must wait until the rows of a purge are removed (ER4).</summary>
+    public const string Purging = "erase.purging";
 
     /// <summary>The code of a refusal: the operation needs several keys, and some of them were moved to other groups.</summary>
     public const string KeysMoved = "keys-moved";
@@ -88,7 +95,8 @@ public static class TransferOperations
     /// <summary>The definition with which their invocations are read.</summary>
     internal static MachineDefinition Definition { get; } = new("$group", "What every group can do.",
     [
-        Of(Cut, Id),
+        Of(Cut, Id, new("services", ValueType.String, "Those to cut, with spaces.") { IsOptional = true, Since = Levels.SharesGroups }),
+        Of(DropService, new ParameterDefinition("service", ValueType.String, "Its name.")) with { Since = Levels.SharesGroups },
         Of(
             Stage,
             Id,
@@ -107,10 +115,19 @@ public static class TransferOperations
             BuildSwitch.Operation,
             new("from", ValueType.String, "The last build."),
             new("to", ValueType.String, "The next build."),
-            new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Replay.ComparesStoredTypes })
+            new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Replay.ComparesStoredTypes },
+            new("services", ValueType.Json, "Facts of each service; the bytes are no JSON.")
+            {
+                IsOptional = true,
+                Since = Levels.SharesGroups,
+            })
             with { Since = Replay.NamesBuilds },
         Of(Verify, Id) with { Since = Replay.VerifiesReplicas },
-        Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Replay.ErasesData },
+        Of(
+            Erase,
+            new("upTo", ValueType.Long, "The last slot."),
+            new("from", ValueType.String, "The first session.") { IsOptional = true, Since = Levels.StoresWork })
+            with { Since = Replay.ErasesData },
         Of(DropAnswers, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.KeepsKeys },
         Of(Refuse, Id, new("requests", ValueType.Json, "A part of them; the bytes are no JSON.")) with { Since = Levels.KeepsKeys },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
@@ -126,6 +143,7 @@ public static class TransferOperations
 
     /// <summary>
     /// A read at any level. It answers the cluster's identity, or null, and whether the group is used: it has an identity or data.
+    /// Then come the names of the services that have left its build and are not dropped.
     /// </summary>
     public static ReadOnlyMemory<byte> UsageQuery { get; } = Pack(ReservedNames.GetName(CallKind.Usage));
 

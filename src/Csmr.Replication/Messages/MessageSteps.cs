@@ -128,7 +128,7 @@ internal readonly struct MessageSteps(ExecutionFaults faults, IStateMachine mach
     // A delivery that is under way may still bring one of them. Its receipt then finds nothing to remove.
     private Value DropWaiting(string sender, Value number, Value receiver)
     {
-        var waiting = Outbox.ListAfter(sender, 0).TakeWhile(one => one.Sender == sender)
+        var waiting = Outbox.ListOf(sender)
             .Where(one => !one.IsDead && (number.IsNull || one.Number == number.AsLong()))
             .Where(one => receiver.IsNull || one.Message.To.Key == receiver.AsString())
             .Reverse().ToList();

@@ -29,7 +29,6 @@ internal sealed class AtomicMulticast : IOrderedActions
     private readonly StuckCalls _stuck;
     private readonly DroppedCalls _dropped;
     private readonly ResetSteps _resets;
-    private readonly LocalCalls _local;
 
     public AtomicMulticast(GroupId self, Executor executor, SessionTable sessions, ICompositeLanguage? language)
     {
@@ -38,6 +37,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         (Channels, Requests) = (new Channels(self), new OpenRequests(sessions, _entry));
         _moves = new MoveGuard(executor, _order, _entry);
         _steps = new StepExecutor(self, executor, sessions, language, _moves, _entry);
+        sessions.IsAbout = _steps.IsAbout;
         _undecided = new UndecidedSteps(executor, _steps, _entry);
         _runner = new OwnSteps(_steps, _undecided, Channels, _entry);
         var shared = new SharedRuns(executor.Factory, new MethodExecutor(executor), _steps, _entry);
@@ -48,7 +48,6 @@ internal sealed class AtomicMulticast : IOrderedActions
         var votes = new VoteSender(Channels, sessions);
         _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, votes, _moves, _steps, _tentative, _stuck, _dropped, _entry);
         _resets = new ResetSteps(_order, _rounds, Channels, _stuck, _dropped, executor.Locations, _entry);
-        _local = new LocalCalls(_clock, _order, Requests, _steps, _entry);
     }
 
     public Channels Channels { get; }
@@ -326,11 +325,6 @@ internal sealed class AtomicMulticast : IOrderedActions
         if (_rounds.FindRejection(command.Id, content, call, run) is { } rejection)
         {
             return rejection;
-        }
-
-        if (_local.CanExecute(call, run))
-        {
-            return _local.Execute(command, run);
         }
 
         var composite = _rounds.Begin(command, content, call, run, split);

@@ -17,7 +17,8 @@ internal sealed class MoveGuard(Executor executor, ExecutionOrder order, Current
 
     /// <summary>Whether an invocation is a step of a move. Outside a move, only a defect of a gateway can send one.</summary>
     public static bool IsMoveStep(ReadOnlyMemory<byte> invocation) =>
-        invocation.Span is [_, (byte)'$', ..] && TransferOperations.IsMove(GetOperationName(invocation));
+        invocation.Span is [_, (byte)'$', ..] && ReservedNames.FindKind(invocation.Span) == CallKind.Operation
+        && TransferOperations.IsMove(GetOperationName(invocation));
 
     /// <summary>Notes an operation of the order, if it is a move.</summary>
     public void Add(Composite composite)

@@ -43,7 +43,10 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         if (fingerprint is { } known)
         {
             var isSame = Command.AreSame(known, sessions.Qualify(query.Request, query.OriginalGroup), Level);
-            return isSame ? Find(query.Id) : CommandReply.Of(CommandReplyKind.IdReused);
+            return !isSame ? CommandReply.Of(CommandReplyKind.IdReused)
+                : query.OriginalGroup is { } shard && FindOpen(query.Id) is null
+                    ? sessions.Find(query.Id, service => shard.Service.SequenceEqual(service))?.Reply
+                    : Find(query.Id);
         }
 
         // A request that has expired may have been executed, and be forgotten.
@@ -135,14 +138,6 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         {
             sessions.Keep(command, operation.Reply.Slot, outcome);
         }
-    }
-
-    /// <summary>An operation was executed without entering the order: hands its answer to the session table.</summary>
-    public CommandReply AnswerAtOnce(in Command command, Outcome outcome)
-    {
-        sessions.OnExecuted(command.Id, entry.Slot);
-        sessions.Keep(Prolong(command), entry.Slot, outcome);
-        return entry.Answer(outcome);
     }
 
     /// <summary>No group executes an operation: answers it if it was in the order here, and refuses late copies.</summary>

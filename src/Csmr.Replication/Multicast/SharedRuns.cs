@@ -18,7 +18,7 @@ internal sealed class SharedRuns(MachineFactory factory, MethodExecutor methods,
     public RunOffer? MakeOffer(Composite composite)
     {
         if (factory.Level < Replay.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
-            || composite.Run.Method is not { } method || !methods.CanRun(method.Operation)
+            || composite.Run.Method is not { } method || !methods.CanRun(FindOwnShard(composite, method), method.Operation)
             || CountTaken(composite, method) is not { } bytes)
         {
             return null;
@@ -97,6 +97,18 @@ internal sealed class SharedRuns(MachineFactory factory, MethodExecutor methods,
             Trace = ofHome.Command.Trace,
         };
         var isHome = home == composite.Self;
-        return methods.Run(step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
+        var shard = FindOwnShard(composite, composite.Run.Method!);
+        return methods.Run(shard, step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
+    }
+
+    private GroupId FindOwnShard(Composite composite, IMethodSteps method)
+    {
+        var first = 0;
+        while (first < method.Step && composite.Run.GetGroup(first) != composite.Self)
+        {
+            first++;
+        }
+
+        return methods.FindShard(first < method.Step ? composite.Run.Preview(first) ?? default : method.PackHomeTake());
     }
 }

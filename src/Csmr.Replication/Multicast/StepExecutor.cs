@@ -82,11 +82,29 @@ internal sealed class StepExecutor(
         }
 
         var outcome = executor.Execute(invocation, entry.GetContext(command) with { StepsAtMs = stepsAtMs, Parts = parts }, isRead: false);
-        if (executor.TakeStateReplaced())
+        if (executor.TakeRestored() is { } shard)
         {
-            sessions.OnStateReplaced(entry.Slot, command.Id);
+            sessions.OnStateReplaced(entry.Slot, command.Id, executor.Shards.IsShared ? shard.Service.ToString() : null);
         }
 
         return outcome;
+    }
+
+    /// <inheritdoc cref="SessionTable.IsAbout"/>
+    public bool IsAbout(Command command, string service)
+    {
+        if (!command.IsComposite)
+        {
+            return IsAbout(command.Invocation);
+        }
+
+        // A share of a split call has no steps when its gateway asks for the answer.
+        return MulticastCall.FindSplit(command.Invocation) is not null || Read(command) is not var (call, run)
+            || Enumerable.Range(0, run.StepCount).Where(step => run.GetGroup(step) == call.IndexOf(self))
+                .Any(step => run.Preview(step) is not { } preview || IsAbout(preview));
+
+        bool IsAbout(ReadOnlyMemory<byte> packed) =>
+            executor.FindMethod(packed)?.Keys.Any(key => key.OriginalGroup.Service.SequenceEqual(service))
+            ?? executor.FindShard(packed).Service.SequenceEqual(service);
     }
 }

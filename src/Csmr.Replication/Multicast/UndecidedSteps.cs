@@ -18,15 +18,26 @@ internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, Curr
     public StepResult? TryExecute(Composite composite, in CompositeStep step)
     {
         var image = executor.Save(step.Invocation, entry.GetContext(composite.Command));
-        if (image?.Length + composite.ImageBytes > MachineImages.BytesMax)
+        var bytesMax = MachineImages.BytesMax - composite.ImageBytes;
+        if (image?.Length > bytesMax)
         {
+            executor.Images.TryEndSave(ref image, bytesMax);
             return null;
         }
+
+        var writes = composite.Writes.Count;
+        var stepsAtMs = composite.StepsAtMs;
 
         // Waiting calls and followers hear of a write when it is certain to stay (U6, W3).
         executor.Writes.HeldBack = composite.Writes;
         var outcome = steps.Execute(composite, step);
         executor.Writes.HeldBack = null;
+        if (!executor.Images.TryEndSave(ref image, bytesMax))
+        {
+            composite.Writes.RemoveRange(writes, composite.Writes.Count - writes);
+            composite.StepsAtMs = stepsAtMs;
+            return null;
+        }
 
         // U3: a step that fails its own condition has written already, so its image stays.
         if (image is { } saved && outcome.IsDone)

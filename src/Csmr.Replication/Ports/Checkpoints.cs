@@ -44,6 +44,11 @@ public sealed record CheckpointGroup(string Group, string Service, string Machin
 
     /// <summary>Says which keys the manifest leads to the group. Two partitions with the same text have the same keys.</summary>
     public string Keys { get; init; } = "";
+
+    /// <summary>
+    /// The shared group that had this shard; empty if that was a group by itself. The first of its shards has the requests of all.
+    /// </summary>
+    public string SharedIn { get; init; } = "";
 }
 
 /// <summary>The size of a group's content.</summary>

@@ -1,7 +1,18 @@
 namespace Csmr.Replication.Ports;
 
 /// <summary>The code of a user's machine in one build, with the settings that it ran with.</summary>
-public sealed record MachineBuild(string Id, IStateMachineType Type, MachineSettings Settings);
+/// <remarks>In a shared group, it has the class of the shard with the group's name, or else that of the first shard.</remarks>
+public sealed record MachineBuild(string Id, IStateMachineType Type, MachineSettings Settings)
+{
+    /// <summary>The shards that begin in a shared group, one for each service. Empty if the group has only the shard of its name.</summary>
+    public IReadOnlyList<ShardCode> Shards { get; init; } = [];
+
+    /// <summary>Lists its shards, also in a group that is not shared.</summary>
+    public IReadOnlyList<ShardCode> ListShards(GroupId group) => Shards.Count > 0 ? Shards : [new ShardCode(group, Type, Settings)];
+}
+
+/// <summary>The machine of one shard.</summary>
+public sealed record ShardCode(GroupId Shard, IStateMachineType Type, MachineSettings Settings);
 
 /// <summary>The builds that a server keeps for one group (<c>docs/operate/builds.md</c>). Thread-safe.</summary>
 public interface IBuilds

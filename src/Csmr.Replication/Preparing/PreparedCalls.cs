@@ -50,6 +50,9 @@ internal sealed class PreparedCalls(
         return prepared is null ? machine.Apply(invocation, context) : prepared.Commit();
     }
 
+    /// <summary>A call that is not prepared writes a key.</summary>
+    public void NoteWrite(string key) => Drop(Footprint.Write(key));
+
     /// <summary>The state or the code changes by something other than a call.</summary>
     public void DropAll()
     {

@@ -9,21 +9,28 @@ namespace Csmr.Replication.Tables;
 public static class MachineMaps
 {
     /// <summary>Whether a replica of this machine can live on disk.</summary>
-    public static bool HasMaps(this ReplicatedMachine machine) => machine.Executor.OwnMachine is IStoredStateMachine;
+    public static bool HasMaps(this ReplicatedMachine machine) => machine.Executor.Locations.OwnMachine is IStoredStateMachine;
 
     /// <summary>Captures the state for <see cref="ReplicaTables.Save"/>. It ends the present changes of all maps.</summary>
-    public static MachineView CaptureHead(this ReplicatedMachine machine) =>
-        machine.Capture(static one => (one as IStoredStateMachine)?.CaptureHead() ?? one.Capture());
+    public static MachineView CaptureHead(this ReplicatedMachine machine)
+    {
+        machine.Sessions.Freeze();
+        return machine.Capture(static one => (one as IStoredStateMachine)?.CaptureHead() ?? one.Capture());
+    }
+
+    /// <summary>Tells the machines and the sessions the group's level.</summary>
+    internal static void NoteLevel(this ReplicatedMachine machine)
+    {
+        machine.Sessions.AreStored = machine.Level >= Levels.StoresWork && machine.HasMaps();
+        foreach (var stored in machine.ListStored())
+        {
+            stored.NoteLevel(machine.Level);
+        }
+    }
 
     /// <summary>Measures all rows, as <see cref="TableCatalog.RowBytes"/> would after a snapshot.</summary>
-    public static long MeasureRows(this ReplicatedMachine machine)
-    {
-        var executor = machine.Executor;
-        var bytes = Measure(executor.OwnMachine) + Measure(executor.Transfer.StagedMachine);
-        return executor.Locations.IsEmpty ? bytes : bytes + executor.Locations.ReceivedMachines.Sum(Measure);
-
-        static long Measure(IStateMachine? one) => (one as IStoredStateMachine)?.RowBytes ?? 0;
-    }
+    public static long MeasureRows(this ReplicatedMachine machine) =>
+        machine.Sessions.RowBytes + machine.ListStored().Sum(static one => one.RowBytes);
 
     /// <summary>Finds the rows that the next entries and reads will ask the disk for, as far as their keys tell.</summary>
     public static ColdRows FindColdRows(
@@ -32,13 +39,21 @@ public static class MachineMaps
         var commands = deliveries.SelectMany(static delivery => delivery.Entry.Proposals)
             .Where(static proposal => !ReplicatedMachine.IsChannelBatch(proposal))
             .SelectMany(proposal => ReceivedBatches.UnpackCommands(proposal, machine.Level))
-            .Where(static command => !command.IsComposite);
+            .ToList();
         var rows = new List<(IRowsOnDisk, byte[])>();
-        var calls = commands.Select(static command => command.Invocation)
+        commands.ForEach(command => machine.Sessions.ListColdRows(command.Id.Session, rows));
+        var calls = commands.Where(static command => !command.IsComposite).Select(static command => command.Invocation)
             .Concat(reads.SelectMany(static batch => ReceivedBatches.UnpackReads(batch)));
         foreach (var packed in calls)
         {
-            if (machine.Executor.FindCall(packed) is (IStoredStateMachine stored, var invocation))
+            if (machine.Executor.FindMethod(packed) is { } method)
+            {
+                foreach (var entity in machine.Executor.FindEntities(method) ?? [])
+                {
+                    ((IStoredStateMachine)entity.Machine).ListColdRows(entity.Key, rows);
+                }
+            }
+            else if (machine.Executor.FindCall(packed) is (IStoredStateMachine stored, var invocation))
             {
                 AddRows(stored, invocation, rows);
             }
@@ -46,6 +61,11 @@ public static class MachineMaps
 
         return new ColdRows(rows, views);
     }
+
+    private static IEnumerable<IStoredStateMachine> ListStored(this ReplicatedMachine machine) => machine.Executor.Locations.Machines
+        .Select(static one => one.Machine)
+        .Concat(machine.Executor.Transfer.StagedMachines)
+        .OfType<IStoredStateMachine>();
 
     private static void AddRows(IStoredStateMachine machine, Invocation invocation, List<(IRowsOnDisk, byte[])> rows)
     {

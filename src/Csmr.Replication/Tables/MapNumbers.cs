@@ -58,6 +58,7 @@ internal sealed class MapNumbers
     {
         lock (_lock)
         {
+            Invariant.Require(_drafts.GetValueOrDefault(map) == Open, "TB14");
             _drafts[map] = mark;
         }
     }

@@ -1,7 +1,7 @@
 namespace Csmr.Replication.Tables;
 
 /// <summary>
-/// Counts the deleted rows that scans have stepped over. A list that is emptied from its front has many of them there, and each scan
+/// Counts the tombstones that scans have stepped over. A list that is emptied from its front has many of them there, and each scan
 /// passes them all. They are removed when the scans have cost about as much as the removal does. Thread-safe.
 /// </summary>
 public sealed class PassedDeletions

@@ -8,6 +8,26 @@ namespace Csmr.Replication.Tables;
 /// The state of a replica on disk, as of its last snapshot (docs/inside/tables.md). Thread-safe, but one snapshot is written at a time.
 /// All methods use the disk, so they do not belong into a turn of a grain.
 /// </summary>
+/// <remarks>
+/// The life of a row:
+/// <list type="number">
+/// <item>A call writes it into the changes of a <see cref="StoredMap"/>. They are the memtable. A deletion writes a tombstone.</item>
+/// <item>If the changes outgrow their share, the map spills them into a <em>draft</em>: a map of the tables that no head names.</item>
+/// <item>A capture freezes the changes, and the map goes on with new ones above them.</item>
+/// <item>
+/// <see cref="Save"/> writes the head, the catalog and the frozen changes into SST files. RocksDB ingests them all or none, mostly into
+/// level 0. Spilled rows are among these changes. It deletes the maps that the head does not name.
+/// </item>
+/// <item>The frozen rows of each map, and of all its copies, are pointed at a new view. The changes are garbage now.</item>
+/// <item>A read that misses the changes and the cache is a round trip to that view. A compaction removes replaced rows.</item>
+/// </list>
+/// The life of a view:
+/// <list type="number">
+/// <item>A load, a draft or a snapshot makes it, and hands it to <see cref="ViewLeases"/> for the live state.</item>
+/// <item>The next snapshot whose capture came later retires it. <see cref="Mark"/> tells which came first.</item>
+/// <item>It is released when its last scope or lease ends. Until then, compactions keep all rows that it can read.</item>
+/// </list>
+/// </remarks>
 public sealed class ReplicaTables : IMapTables
 {
     private const int PiecesInBatch = 16;
@@ -87,7 +107,11 @@ public sealed class ReplicaTables : IMapTables
     {
         var view = new OwnedView(_tables.View());
         _views.HandOver(view);
-        var maps = new SnapshotTables(this, map => _numbers.SetNewest(new TableRows(this, view, map)));
+        var maps = new SnapshotTables(this, map =>
+        {
+            Invariant.Require(_catalog!.Maps.Contains(map), "TB14");
+            return _numbers.SetNewest(new TableRows(this, view, map));
+        });
         machine.Restore(new WireReader(new HeadSource(view, _catalog!) { Tables = maps }));
     }
 
@@ -102,6 +126,7 @@ public sealed class ReplicaTables : IMapTables
     public TableCatalog Save(MachineView head, long mark)
     {
         RequireIntact();
+        Invariant.Require(!(head.Slot < _catalog?.Slot), "TB14");
         _spills.Close();
         using var batch = _tables.BeginBatch();
         var output = new HeadWriter(batch, _numbers, PieceBytesMax);
@@ -122,6 +147,7 @@ public sealed class ReplicaTables : IMapTables
         }
 
         var deleted = _numbers.GiveUpOthers(catalog.Maps, mark);
+        Invariant.Require(!deleted.Contains(TableKeys.HeadMap) && !deleted.Intersect(catalog.Maps).Any(), "TB14");
         Array.ForEach(deleted, map => batch.DeleteRange(TableKeys.Of(map), TableKeys.Of(map + 1)));
         batch.Commit();
         Finish(catalog, output.Named, deleted, mark);

@@ -75,7 +75,7 @@ internal sealed class Spills(IMapTables tables, Func<MapDraft> beginDraft)
         }
     }
 
-    // The tables would drop the mark of a deleted row. So each version is stored plus one.
+    // The tables would drop a tombstone. So each version is stored plus one.
     private sealed class SpilledRows(IMapTables tables, ISortedRows stored) : IRowsOnDisk
     {
         public IMapTables Tables => tables;

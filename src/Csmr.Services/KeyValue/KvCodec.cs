@@ -8,13 +8,15 @@ namespace Csmr.Services.KeyValue;
 
 /// <summary>
 /// The snapshot of a store: format, version of the last restore (not in format 1), revision, number of keys, then key, version and value of each key, sorted by key.
-/// Format 3 goes on with the number of keys that expire, and key, end and length of each.
+/// Format 3 goes on with the number of keys that expire, and key, end and length of each. Only a head has format 4, which
+/// names their maps.
 /// </summary>
 internal static class KvCodec
 {
     private const byte Format = 1;
     private const byte RestoredFormat = 2;
     private const byte ExpiringFormat = 3;
+    private const byte ExpiringHeadFormat = 4;
 
     // The item of a key that expires begins with this byte and the expiry. No version is 0.
     private const byte ExpiryMark = 0;
@@ -22,7 +24,8 @@ internal static class KvCodec
     public static void Write(KvState state, IBufferWriter<byte> output)
     {
         var writer = new WireWriter();
-        var format = state.Expiries.Count > 0 ? ExpiringFormat : state.Restored > 0 ? RestoredFormat : Format;
+        var withExpiries = state.Expiries.Rows.AreStored && output.IsHead() ? ExpiringHeadFormat : ExpiringFormat;
+        var format = state.Expiries.Rows.Count > 0 ? withExpiries : state.Restored > 0 ? RestoredFormat : Format;
         writer.Byte(format);
         if (format != Format)
         {
@@ -41,13 +44,11 @@ internal static class KvCodec
 
         if (format == ExpiringFormat)
         {
-            writer.VarUInt((ulong)state.Expiries.Count);
-            foreach (var (key, expiry) in state.Expiries.All)
-            {
-                writer.String(key.Text);
-                Write(expiry, writer);
-                SnapshotFormat.FlushPiece(writer, output);
-            }
+            state.Expiries.WriteList(writer, output);
+        }
+        else if (format == ExpiringHeadFormat)
+        {
+            state.Expiries.Rows.WriteMaps(writer, output);
         }
 
         writer.MoveTo(output);
@@ -58,13 +59,13 @@ internal static class KvCodec
     {
         yield return new StateItem(null, StateItems.Counter(Format, state.Revision));
         var writer = new WireWriter();
-        foreach (var entry in state.From(from).TakeWhile(entry => StateItems.IsBefore(entry.Key, to)))
+        foreach (var (entry, found) in state.Expiries.Join(state.From(from).TakeWhile(entry => StateItems.IsBefore(entry.Key, to)), from))
         {
             writer.Clear();
-            if (state.Expiries.Count > 0 && state.Expiries.Find(entry.Key) is { } expiry)
+            if (found is { } expiry)
             {
                 writer.Byte(ExpiryMark);
-                Write(expiry, writer);
+                expiry.Write(writer);
             }
 
             writer.VarUInt((ulong)entry.Version);
@@ -86,14 +87,14 @@ internal static class KvCodec
         if (machineVersion >= Replay.ValuesExpire && item.Body.Span is [ExpiryMark, ..])
         {
             reader.Byte();
-            expiry = ReadExpiry(ref reader);
+            expiry = KvExpiry.Read(ref reader);
         }
 
         var version = SnapshotFormat.Positive(ref reader);
         SnapshotFormat.Require(version <= state.Revision, "a version is above the revision");
         SnapshotFormat.Require(!state.Entries.TryGet(item.Key, out _) && item.Body.Length > reader.Position, "a key is there twice, or has no value");
         state.Entries.Set(item.Key, version, item.Body[reader.Position..].ToArray());
-        state.Expiries.Set(item.Key, expiry);
+        state.Expiries.Add(item.Key, expiry);
     }
 
     /// <summary>Reads a snapshot.</summary>
@@ -103,22 +104,23 @@ internal static class KvCodec
     public static KvState Read(ref WireReader reader, int machineVersion)
     {
         var isRestored = machineVersion >= Replay.RestoredKeysAreNew && reader.Peek() is RestoredFormat;
-        var expires = machineVersion >= Replay.ValuesExpire && reader.Peek() is ExpiringFormat;
-        SnapshotFormat.Require(ref reader, expires ? ExpiringFormat : isRestored ? RestoredFormat : Format);
+        var namesExpiries = reader.IsHead() && reader.Peek() is ExpiringHeadFormat;
+        var expires = namesExpiries || (machineVersion >= Replay.ValuesExpire && reader.Peek() is ExpiringFormat);
+        SnapshotFormat.Require(ref reader, expires ? reader.Peek()!.Value : isRestored ? RestoredFormat : Format);
         var restored = expires ? SnapshotFormat.NotNegative(ref reader) : isRestored ? SnapshotFormat.Positive(ref reader) : 0;
         var revision = SnapshotFormat.NotNegative(ref reader);
         SnapshotFormat.Require(restored <= revision, "the version of a restore is above the revision");
         var isHead = reader.IsHead();
         var entries = new KvPages(isHead ? MapCodec.ReadFromHead(ref reader) : ReadEntries(ref reader, revision));
         var state = new KvState(revision, restored) { Entries = entries };
-        string? previous = null;
-        for (var left = expires ? SnapshotFormat.Positive(ref reader) : 0; left > 0; left--)
+        state.Raise(machineVersion);
+        if (namesExpiries)
         {
-            var key = reader.String();
-            var isInOrder = previous is null || string.CompareOrdinal(previous, key) < 0;
-            SnapshotFormat.Require(isInOrder && (isHead || state.TryGet(key, out _)), "a key that expires is missing, or not in order");
-            state.Expiries.Set(key, ReadExpiry(ref reader));
-            previous = key;
+            state.Expiries.Rows.ReadMaps(ref reader);
+        }
+        else if (expires)
+        {
+            state.Expiries.ReadList(ref reader, key => isHead || state.TryGet(key, out _));
         }
 
         reader.End();
@@ -144,12 +146,4 @@ internal static class KvCodec
 
         return loader.Finish();
     }
-
-    private static void Write(KvExpiry expiry, WireWriter writer)
-    {
-        writer.VarUInt((ulong)expiry.AtMs);
-        writer.VarUInt((ulong)expiry.Seconds);
-    }
-
-    private static KvExpiry ReadExpiry(ref WireReader reader) => new(SnapshotFormat.Positive(ref reader), SnapshotFormat.Positive(ref reader));
 }

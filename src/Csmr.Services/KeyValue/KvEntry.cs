@@ -9,6 +9,9 @@ namespace Csmr.Services.KeyValue;
 /// <param name="Value">The value as canonical JSON text.</param>
 internal readonly record struct KvEntry(ReadOnlyMemory<byte> Utf8Key, long Version, ReadOnlyMemory<byte> Value)
 {
+    /// <summary>Whether a scan has passed too many keys that have ended, and stops in front of this one, which has ended too.</summary>
+    public bool EndsScan { get; init; }
+
     /// <summary>The key as a text.</summary>
     public string Key => Encoding.UTF8.GetString(Utf8Key.Span);
 

@@ -1,53 +1,104 @@
-using Csmr.Machines;
+using System.Buffers;
+using Csmr.Machines.Maps;
+using Csmr.Machines.RowMachines;
 
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The time to live of a key.</summary>
 /// <param name="AtMs">The first millisecond at which the key is missing.</param>
 /// <param name="Seconds">The requested length.</param>
-internal readonly record struct KvExpiry(long AtMs, long Seconds);
-
-/// <summary>The keys that expire. They are stored apart, so that other keys take no more memory.</summary>
-internal sealed class KvExpiries
+internal readonly record struct KvExpiry(long AtMs, long Seconds)
 {
-    private const int OtherBytes = 112;
+    public static KvExpiry Read(ref WireReader reader) => new(SnapshotFormat.Positive(ref reader), SnapshotFormat.Positive(ref reader));
 
-    private OrderedMap<OrdinalKey, KvExpiry> _byKey = new();
-    private OrderedMap<(long AtMs, OrdinalKey Key), bool> _byTime = new();
+    public void Write(WireWriter writer)
+    {
+        writer.VarUInt((ulong)AtMs);
+        writer.VarUInt((ulong)Seconds);
+    }
+}
 
-    public int Count => _byKey.Count;
+/// <summary>The keys that expire. They are stored apart, so that other keys take no more room.</summary>
+/// <remarks>The time of a row is the end, and its value is the length.</remarks>
+internal sealed class KvExpiries(TimedRows rows)
+{
+    public TimedRows Rows => rows;
 
-    /// <summary>About their memory.</summary>
-    public long Bytes { get; private set; }
+    public KvExpiry? Find(string key) => rows.Count > 0 && rows.TryGet(TextKeys.Encode(key), out var row) ? ToExpiry(row) : null;
 
-    /// <summary>The earliest expiry; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long FirstAtMs => _byTime.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
-
-    /// <summary>All of them, sorted by key.</summary>
-    public IEnumerable<KeyValuePair<OrdinalKey, KvExpiry>> All => _byKey.All();
-
-    /// <summary>Copies them in constant time.</summary>
-    public KvExpiries Copy() => new() { _byKey = _byKey.Copy(), _byTime = _byTime.Copy(), Bytes = Bytes };
-
-    public KvExpiry? Find(string key) => _byKey.TryGet(key, out var expiry) ? expiry : null;
+    /// <summary>Adds their expiries to the entries from a key on. Both have one order, so it looks up none.</summary>
+    public IEnumerable<(KvEntry Entry, KvExpiry? Expiry)> Join(IEnumerable<KvEntry> entries, string from)
+    {
+        using var listed = rows.List(TextKeys.Encode(from)).GetEnumerator();
+        var hasRow = listed.MoveNext();
+        foreach (var entry in entries)
+        {
+            var expires = hasRow && TextKeys.FromUtf8(entry.Utf8Key.Span).SequenceEqual(listed.Current.Key.Span);
+            yield return (entry, expires ? ToExpiry(listed.Current) : null);
+            hasRow = expires ? listed.MoveNext() : hasRow;
+        }
+    }
 
     /// <summary>Returns the keys whose time is over, the earliest first.</summary>
-    public IEnumerable<string> FindOver(long nowMs) => _byTime.All().TakeWhile(pair => pair.Key.AtMs <= nowMs).Select(static pair => pair.Key.Key.Text);
+    public IEnumerable<string> FindOver(long nowMs) => rows.ListDue(nowMs).Select(static one => TextKeys.Decode(one.Key));
 
     /// <summary>Sets the expiry of a key; null if the key stays.</summary>
     public void Set(string key, KvExpiry? expiry)
     {
-        if (_byKey.Count > 0 && _byKey.Remove(key, out var former))
-        {
-            _byTime.Remove((former.AtMs, key));
-            Bytes -= OtherBytes + TextBytes.Of(key);
-        }
-
         if (expiry is { } given)
         {
-            _byKey.Set(key, given);
-            _byTime.Set((given.AtMs, key), true);
-            Bytes += OtherBytes + TextBytes.Of(key);
+            rows.Set(TextKeys.Encode(key), given.AtMs, Pack(given.Seconds));
         }
+        else if (rows.Count > 0)
+        {
+            rows.Remove(TextKeys.Encode(key));
+        }
+    }
+
+    /// <summary>Does the same for a key that is new in the store. It reads nothing from the disk.</summary>
+    public void Add(string key, KvExpiry? expiry)
+    {
+        if (expiry is { } given)
+        {
+            rows.Add(TextKeys.Encode(key), given.AtMs, Pack(given.Seconds));
+        }
+    }
+
+    /// <summary>Writes their number, and the key and the expiry of each.</summary>
+    public void WriteList(WireWriter writer, IBufferWriter<byte> output)
+    {
+        writer.VarUInt((ulong)rows.Count);
+        foreach (var row in rows.List([]))
+        {
+            writer.Bytes(TextKeys.ToUtf8(row.Key).Span);
+            ToExpiry(row).Write(writer);
+            SnapshotFormat.FlushPiece(writer, output);
+        }
+    }
+
+    /// <summary>Reads a list, in the place of none.</summary>
+    /// <param name="reader">Has the bytes of <see cref="WriteList"/>.</param>
+    /// <param name="hasValue">Tells whether the store has a key.</param>
+    public void ReadList(ref WireReader reader, Predicate<string> hasValue)
+    {
+        using var loader = rows.Load(ref reader);
+        for (var left = SnapshotFormat.Positive(ref reader); left > 0; left--)
+        {
+            var key = reader.String();
+            SnapshotFormat.Require(hasValue(key), "a key that expires is missing");
+            var expiry = KvExpiry.Read(ref reader);
+            loader.Append(TextKeys.Encode(key), expiry.AtMs, Pack(expiry.Seconds));
+        }
+
+        loader.Finish();
+    }
+
+    private static KvExpiry ToExpiry(MapRow row) => new(row.Version, new WireReader(row.Value).Number());
+
+    private static byte[] Pack(long seconds)
+    {
+        var writer = WireWriter.Begin();
+        writer.VarUInt((ulong)seconds);
+        return writer.Finish();
     }
 }

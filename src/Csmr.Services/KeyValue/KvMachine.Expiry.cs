@@ -10,13 +10,13 @@ internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
 {
     public KvExpiries Expiries => _state.Expiries;
 
-    public long DueAtMs => _state.Expiries.FirstAtMs;
+    public long DueAtMs => _state.Expiries.Rows.FirstAtMs;
 
     public IEnumerable<Invocation> FindDue(long nowMs) => _state.Expiries.FindOver(nowMs).Select(KvOperations.ToExpire);
 
     public bool MayMeetEnded(Invocation read, long nowMs) => HasEndedKeys(nowMs);
 
-    private bool HasEndedKeys(long nowMs) => _version >= Replay.KeysEndOnTime && _state.Expiries.FirstAtMs <= nowMs;
+    private bool HasEndedKeys(long nowMs) => _version >= Replay.KeysEndOnTime && _state.Expiries.Rows.FirstAtMs <= nowMs;
 
     private bool HasEnded(string key, long nowMs) => HasEndedKeys(nowMs) && IsOver(key, nowMs);
 
@@ -37,6 +37,24 @@ internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
     public IEnumerable<KvEntry> ListKeys(KeyRange keys, long nowMs)
     {
         var entries = _state.From(keys.First).TakeWhile(entry => keys.Reaches(entry.Key));
-        return HasEndedKeys(nowMs) ? entries.Where(entry => !IsOver(entry.Key, nowMs)) : entries;
+        return HasEndedKeys(nowMs) ? SkipEnded(entries, keys.First, nowMs) : entries;
+    }
+
+    // After a long stop, all keys of a store on disk may have ended. The group executes nothing else while a call passes them.
+    private IEnumerable<KvEntry> SkipEnded(IEnumerable<KvEntry> entries, string from, long nowMs)
+    {
+        var passed = 0;
+        foreach (var (entry, expiry) in Expiries.Join(entries, from))
+        {
+            if (!(expiry?.AtMs <= nowMs))
+            {
+                yield return entry;
+            }
+            else if (++passed > KvOperations.EndedKeysMax && _version >= Levels.BoundsScans)
+            {
+                yield return entry with { EndsScan = true };
+                yield break;
+            }
+        }
     }
 }

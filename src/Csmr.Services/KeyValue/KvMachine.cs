@@ -38,11 +38,11 @@ internal sealed partial class KvMachine(long valueBytesMax)
 
     public StoredMap Map => _state.Entries.Map;
 
-    public long ChangedBytes => Map.ChangedBytes;
+    public long ChangedBytes => Map.ChangedBytes + Expiries.Rows.ChangedBytes;
 
-    public long RowBytes => Map.Bytes;
+    public long RowBytes => Map.Bytes + Expiries.Rows.RowBytes;
 
-    public long DataBytes => _state.Expiries.Bytes;
+    public long DataBytes => Expiries.Rows.AreStored ? 0 : Expiries.Rows.HeldBytes;
 
     public long LargestRowBytes => Map.LargestBytes;
 
@@ -66,16 +66,26 @@ internal sealed partial class KvMachine(long valueBytesMax)
     public IStateView CaptureHead()
     {
         Map.Freeze();
+        Expiries.Rows.Freeze();
         return Capture();
     }
 
-    public void ListColdRows(string key, List<(IRowsOnDisk Rows, byte[] Key)> into) => Map.AddIfCold(TextKeys.Encode(key), into);
+    public void ListColdRows(string key, List<(IRowsOnDisk Rows, byte[] Key)> into)
+    {
+        var encoded = TextKeys.Encode(key);
+        Map.AddIfCold(encoded, into);
+        Expiries.Rows.AddIfCold(encoded, into);
+    }
 
     public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
 
     public void Restore(ref WireReader reader) => _state = KvCodec.Read(ref reader, _version);
 
-    public void Raise(int version) => _version = version;
+    public void Raise(int version)
+    {
+        _version = version;
+        _state.Raise(version);
+    }
 
     public IEnumerable<StateItem> CaptureItems() => KvCodec.Items(_state.Copy());
 
@@ -131,8 +141,7 @@ internal sealed partial class KvMachine(long valueBytesMax)
             Remove(key, ChangeKind.Expire, out _);
         }
 
-        _state.Expiries.Set(key, expiry);
-        var version = _state.Put(key, value);
+        var version = _state.Put(key, value, expiry);
         Changes?.Add(new Change(ChangeKind.Put, key, version, value));
         return version;
     }

@@ -18,6 +18,10 @@ internal static partial class KvOperations
     /// <inheritdoc cref="KvMachine.ScanBytesMax"/>
     public const long ScanBytesMax = 256L << 20;
 
+    /// <summary>The most keys that one call passes because they have ended, and the leader has not deleted them yet.</summary>
+    public const int EndedKeysMax = 1_000_000;
+
+    private const string EndedKeysText = "a million keys that have just expired";
     private const string ScanBytesText = "256 MiB of values";
 
     private static Operation<KvMachine>[] OnRanges => [Range, Keys, Count, DeleteAll];
@@ -84,7 +88,7 @@ internal static partial class KvOperations
         foreach (var entry in store.ListKeys(ToRange(call), at.TimeMs))
         {
             var key = entry.Key;
-            if (count == limit || readBytes >= store.ScanBytesMax
+            if (count == limit || readBytes >= store.ScanBytesMax || entry.EndsScan
                 || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > bytesMax))
             {
                 next = Value.Of(key);
@@ -127,9 +131,9 @@ internal static partial class KvOperations
         var readBytes = 0L;
         foreach (var entry in entries)
         {
-            if (count == (limit ?? CountMax) || readBytes >= bytesMax)
+            if (count == (limit ?? CountMax) || readBytes >= bytesMax || entry.EndsScan)
             {
-                var excess = count == CountMax ? $"{count} keys" : ScanBytesText;
+                var excess = count == CountMax ? $"{count} keys" : entry.EndsScan ? EndedKeysText : ScanBytesText;
                 return limit is null
                     ? Outcome.Refused(
                         TooManyKeys, $"The range has more than {excess}. Give limit to count a part, and go on with from set to next.")
@@ -165,37 +169,39 @@ internal static partial class KvOperations
     /// <summary>Without a limit, it deletes all keys or refuses.</summary>
     private static Outcome DeleteKeys(KvMachine store, string prefix, long? limit, long bytesMax, long nowMs)
     {
-        var (found, isWhole) = FindDeleted(store, prefix, limit ?? DeleteMax, bytesMax, nowMs);
-        if (limit is null && !isWhole)
+        var (found, next) = FindDeleted(store, prefix, limit ?? DeleteMax, bytesMax, nowMs);
+        if (limit is null && next is { } left)
         {
-            return RefuseDeletion(found.Count);
+            return RefuseDeletion(found.Count, left);
         }
 
         found.ForEach(key => store.Remove(key, ChangeKind.Delete, out _));
-        return Outcome.Done(Value.Of(found.Count), Value.Of(isWhole));
+        return Outcome.Done(Value.Of(found.Count), Value.Of(next is null));
     }
 
-    private static (List<string> Keys, bool IsWhole) FindDeleted(KvMachine store, string prefix, long limit, long bytesMax, long nowMs)
+    private static (List<string> Keys, KvEntry? Next) FindDeleted(KvMachine store, string prefix, long limit, long bytesMax, long nowMs)
     {
         var found = new List<string>();
         var readBytes = 0L;
         foreach (var entry in store.ListKeys(new KeyRange("", null, prefix), nowMs))
         {
-            if (found.Count == limit || readBytes >= bytesMax)
+            if (found.Count == limit || readBytes >= bytesMax || entry.EndsScan)
             {
-                return (found, false);
+                return (found, entry);
             }
 
             found.Add(entry.Key);
             readBytes += entry.Value.Length;
         }
 
-        return (found, true);
+        return (found, null);
     }
 
-    private static Outcome RefuseDeletion(int found)
+    private static Outcome RefuseDeletion(int found, KvEntry next)
     {
-        var excess = found == DeleteMax ? $"More than {DeleteMax} keys have the prefix" : $"The keys have more than {ScanBytesText}";
+        var excess = found == DeleteMax ? $"More than {DeleteMax} keys have the prefix"
+            : next.EndsScan ? $"The prefix has more than {EndedKeysText}"
+            : $"The keys have more than {ScanBytesText}";
         return Outcome.Refused(
             TooManyKeys, $"{excess}, so nothing was deleted. Give limit to delete a part, and send new calls until isWhole is true.");
     }

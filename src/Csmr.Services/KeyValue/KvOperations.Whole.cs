@@ -51,8 +51,8 @@ internal static partial class KvOperations
     {
         Footprint = static call => call["prefix"].IsNull ? Footprint.None : Arguments.ReadPrefix(call),
         Apply = static (store, call, at) => call.TextOrNull("prefix") is { } prefix && call["limit"].IsNull
-            && FindDeleted(store, prefix, DeleteMax, store.ScanBytesMax, at.TimeMs) is (var found, IsWhole: false)
-                ? RefuseDeletion(found.Count)
+            && FindDeleted(store, prefix, DeleteMax, store.ScanBytesMax, at.TimeMs) is (var found, { } next)
+                ? RefuseDeletion(found.Count, next)
                 : Outcome.Done(Value.Of(true)),
     };
 

@@ -33,11 +33,13 @@ internal sealed class KvPages(StoredMap map)
     /// <param name="key">The key.</param>
     /// <param name="version">The version, which must be positive.</param>
     /// <param name="value">The value as JSON text. The array must not change afterwards.</param>
-    public void Set(string key, long version, byte[] value)
+    /// <returns>Whether the key is new.</returns>
+    public bool Set(string key, long version, byte[] value)
     {
-        var encoded = TextKeys.Encode(key);
-        Observer?.Replace(key, map.TryGet(encoded, out var before) ? before.Value.Span : [], value);
-        map.Set(encoded, version, value);
+        var found = map.Find(TextKeys.Encode(key));
+        Observer?.Replace(key, found.Row.Value.Span, value);
+        map.Set(found, version, value);
+        return found.Row.IsDeleted;
     }
 
     /// <summary>Removes a key.</summary>

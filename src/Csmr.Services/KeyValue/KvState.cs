@@ -1,3 +1,5 @@
+using Csmr.Machines.RowMachines;
+
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The state of the store.</summary>
@@ -25,10 +27,13 @@ internal sealed class KvState
     public KvPages Entries { get; init; } = new();
 
     /// <summary>The keys that expire.</summary>
-    public KvExpiries Expiries { get; private init; } = new();
+    public KvExpiries Expiries { get; private init; } = new(new TimedRows());
 
     /// <summary>Copies the state in constant time.</summary>
-    public KvState Copy() => new(Revision, Restored) { Entries = Entries.Copy(), Expiries = Expiries.Copy() };
+    public KvState Copy() => new(Revision, Restored) { Entries = Entries.Copy(), Expiries = new(Expiries.Rows.Copy()) };
+
+    /// <summary>Changes the machine's version.</summary>
+    public void Raise(int version) => Expiries.Rows.AreStored = version >= Levels.StoresWork;
 
     /// <summary>Raises the revision to a number, unless it is already higher.</summary>
     public void RaiseRevision(long revision) => Revision = Math.Max(Revision, revision);
@@ -64,10 +69,18 @@ internal sealed class KvState
         return isThere;
     }
 
-    /// <summary>Sets the value of a key and returns its new version.</summary>
-    public long Put(string key, byte[] value)
+    /// <summary>Sets the value and the expiry of a key, and returns its new version.</summary>
+    public long Put(string key, byte[] value, KvExpiry? expiry)
     {
-        Entries.Set(key, ++Revision, value);
+        if (Entries.Set(key, ++Revision, value))
+        {
+            Expiries.Add(key, expiry);
+        }
+        else
+        {
+            Expiries.Set(key, expiry);
+        }
+
         return Revision;
     }
 

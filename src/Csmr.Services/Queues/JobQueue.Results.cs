@@ -1,3 +1,5 @@
+using Csmr.Machines.RowMachines;
+
 namespace Csmr.Services.Queues;
 
 /// <content>The results of completed jobs.</content>
@@ -5,67 +7,59 @@ internal sealed partial class JobQueue
 {
     private const int EarlierResultsMax = 10_000;
 
-    private OrderedMap<long, Job> _results = new();
-    private OrderedMap<(long UntilMs, long Number), bool> _resultEnds = new();
+    /// <summary>The results, sorted by number.</summary>
+    public IEnumerable<JobResult> Results => _state.ListRows(_keys, QueueRow.Result, after: 0).Select(row => FindResult(row.Number)!);
 
-    /// <summary>The completed jobs that have a result, sorted by number.</summary>
-    public IEnumerable<Job> Results => _results.All().Select(static pair => pair.Value);
+    public long ResultCount => GetCount(QueueCount.Results);
 
-    public int ResultCount => _results.Count;
+    /// <summary>Whether the queue has no jobs and no limits, and only results whose time is over.</summary>
+    public bool IsEmptyAt(long nowMs)
+    {
+        var ends = _keys.List(QueueList.ResultEnds);
+        return Limits is null && Count == 0 && DeadCount == 0
+            && !_state.Index.List(ends, SortKey.Begin(ends).Number(nowMs + 1).Finish()).Any();
+    }
 
-    /// <summary>When the first result expires, or the limit allows a take again; <see cref="long.MaxValue"/> if neither will.</summary>
-    public long FirstEndMs =>
-        Math.Min(_resultEnds.TryFirst(out var first, out _) ? first.UntilMs : long.MaxValue, Limits?.FreeAtMs ?? long.MaxValue);
-
-    /// <summary>The time under which <see cref="QueueState"/> has noted this queue.</summary>
-    public long NotedEndMs { get; set; } = long.MaxValue;
-
-    /// <summary>About the memory of its jobs and results.</summary>
-    public long Bytes { get; private set; }
-
-    /// <summary>The memory that its <see cref="QueueState"/> has counted for it.</summary>
-    public long NotedBytes { get; set; }
-
-    public Job? FindResult(long number) => _results.TryGet(number, out var job) ? job : null;
+    public JobResult? FindResult(long number) =>
+        _state.TryRead(_keys.Row(QueueRow.Result, number), out var reader) ? JobResult.Read(number, ref reader) : null;
 
     /// <summary>Below <see cref="Levels.KeepsFailedWork"/>, drops the result that would expire first if no further one fits.</summary>
-    public void MakeRoomForResult(int version)
+    public void MakeRoomForResult()
     {
-        if (version < Levels.KeepsFailedWork && _results.Count >= EarlierResultsMax && _resultEnds.TryFirst(out var first, out _))
+        if (_state.Level < Levels.KeepsFailedWork && ResultCount >= EarlierResultsMax)
         {
-            DropResult(first.Number);
+            DropResult(ListNumbers(QueueList.ResultEnds).First());
         }
     }
 
-    public void AddResult(Job done)
+    public void AddResult(JobResult done)
     {
-        Changed?.Add(done.Number);
-        _results.Set(done.Number, done);
-        Bytes += done.Bytes;
-        _resultEnds.Set((done.UntilMs, done.Number), true);
+        _state.Write(_keys.Row(QueueRow.Result, done.Number), done.Pack());
+        _head = _head with { ResultEndMs = Math.Min(_head.ResultEndMs, done.UntilMs) };
     }
 
-    /// <summary>Drops the results and the counted takes whose time is over. That is a write, so it wakes the workers that wait.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <summary>Drops purged rows, and expired results and counted takes. That is a write, so it wakes waiting workers.</summary>
+    /// <returns>Whether there were any, or leases and delays that the last call has left.</returns>
     public bool DropResults(long nowMs)
     {
-        var hasEnded = FirstEndMs <= nowMs;
+        var hasEnded = _storedHead.FirstEndMs <= nowMs;
+        Sweep();
         Limits = Limits?.FreeAtMs <= nowMs ? Limits.WithoutOldTakes(nowMs) : Limits;
-        while (_resultEnds.TryFirst(out var first, out _) && first.UntilMs <= nowMs)
-        {
-            DropResult(first.Number);
-        }
-
+        DropEach([.. ListNumbers(QueueList.ResultEnds, nowMs).Take(EndedMax)]);
         return hasEnded;
     }
 
-    public void DropResult(long number)
+    public void DropResult(long number) => DropEach([number]);
+
+    private void DropEach(ReadOnlySpan<long> numbers)
     {
-        if (_results.Remove(number, out var done))
+        foreach (var number in numbers)
         {
-            Changed?.Add(number);
-            _resultEnds.Remove((done.UntilMs, number));
-            Bytes -= done.Bytes;
+            _state.Write(_keys.Row(QueueRow.Result, number), null);
         }
+
+        _head = _head with { ResultEndMs = FindResultEnd() };
     }
+
+    private long FindResultEnd() => _state.Index.FindFirst(_keys.List(QueueList.ResultEnds)).Number;
 }

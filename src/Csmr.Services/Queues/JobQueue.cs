@@ -1,215 +1,190 @@
-using Csmr.Machines;
+using System.Text;
 
 namespace Csmr.Services.Queues;
 
 /// <summary>
-/// A queue of jobs. Each operation first processes the expired leases and delays (<see cref="Settle"/>), so that
-/// only operations on this queue change its state.
+/// Reads and changes the rows of one queue during one call. Each update first processes the ended leases and delays
+/// (<see cref="Settle"/>), so that only operations on this queue change its state. It ends with <see cref="EndChange"/>.
 /// </summary>
-/// <param name="defaults">The settings of its service.</param>
-internal sealed partial class JobQueue(QueueSettings defaults)
+internal sealed partial class JobQueue
 {
-    private OrderedMap<long, Job> _jobs = new();
-    private ReadyJobs _ready = new();
-    private OrderedMap<(long UntilMs, long Number), bool> _timed = new();
-    private OrderedMap<OrdinalKey, long> _byId = new();
-    private OrderedMap<(long SinceMs, long Number), bool> _byAge = new();
+    /// <summary>Q2: from <see cref="Levels.StoresWork"/> on, one call ends at most so many leases and delays, or results.</summary>
+    public const int EndedAtOnce = 10_000;
 
-    // The dead jobs in the order of their deaths, and the position of each job in that order.
-    private OrderedMap<long, Job> _dead = new();
-    private OrderedMap<long, long> _deaths = new();
-    private long _lastDeath;
+    /// <summary>The reason for a job that dies when its lease ends.</summary>
+    public const string LeaseEnded = "The lease of the last attempt ended.";
 
-    private QueueLimits? _limits;
-    private QueueSettings? _settings;
+    // In the image of a rollback, a job takes about so many bytes, and its order key twice. A long key counts as several jobs.
+    private const int ImageBytesOfJob = 48;
 
-    /// <summary>Identifies the state that may change this queue in place.</summary>
-    public object? Owner { get; set; }
+    private readonly QueueState _state;
+    private readonly QueueSettings _defaults;
+    private QueueKeys _keys;
+    private QueueHead _storedHead;
+    private QueueHead _head;
 
-    /// <summary>Collects the numbers of changed jobs; null if they are not needed.</summary>
-    public HashSet<long>? Changed { get; set; }
+    /// <summary>Reads the head of a queue, which may be empty.</summary>
+    /// <param name="defaults">The settings of its service.</param>
+    public JobQueue(QueueState state, string name, QueueSettings defaults)
+    {
+        _state = state;
+        _keys = QueueKeys.Of(name);
+        _defaults = defaults;
+        _head = _storedHead = state.TryRead(_keys.Rows(QueueRow.Head), out var reader) ? QueueHead.Read(ref reader) : QueueHead.None;
+        _keys = _keys.OnSides(_head.Flipped);
+        Name = name;
+    }
+
+    public string Name { get; }
+
+    public QueueHead Head => _head;
 
     /// <summary>The jobs that are not dead, sorted by number.</summary>
-    public IEnumerable<Job> Jobs => _jobs.All().Select(static pair => pair.Value);
+    public IEnumerable<Job> Jobs => JobsAfter(0);
 
-    /// <summary>The job with the highest number that is not dead; null if there is none.</summary>
-    public Job? Newest => _jobs.TryLast(out _, out var job) ? job : null;
+    /// <summary>The highest number of a job that is not dead; 0 if there is none.</summary>
+    public long NewestNumber => _state.FindLastNumber(_keys, QueueRow.Alive);
+
+    /// <summary>The dead jobs, in the order of their deaths.</summary>
+    public IEnumerable<Job> Dead => ListNumbers(QueueList.Deaths).Select(number => FindDead(number)!);
 
     /// <summary>The number of jobs that are not dead.</summary>
-    public int Count => _jobs.Count;
+    public long Count => GetCount(QueueCount.Alive);
 
-    /// <summary>The stored dead jobs, in the order of their deaths.</summary>
-    public IEnumerable<Job> Dead => _dead.All().Select(static pair => pair.Value);
+    public long DeadCount => GetCount(QueueCount.Dead);
 
-    /// <summary>The number of stored dead jobs.</summary>
-    public int DeadCount => _dead.Count;
+    public long ReadyCount => Count - TakenCount - DelayedCount;
 
-    /// <summary>The number of dead jobs that were deleted below <see cref="Levels.KeepsFailedWork"/>, since the queue exists.</summary>
-    public long Dropped { get; set; }
+    public long TakenCount => GetCount(QueueCount.Taken);
 
-    /// <summary>Null if the queue has no limits and no settings of its own.</summary>
+    public long DelayedCount => GetCount(QueueCount.Delayed);
+
+    /// <inheritdoc cref="QueueHead.Dropped"/>
+    public long Dropped
+    {
+        get => _head.Dropped;
+        set => _head = _head with { Dropped = value };
+    }
+
+    /// <inheritdoc cref="QueueHead.Limits"/>
     public QueueLimits? Limits
     {
-        get => _limits;
-        set
-        {
-            var before = OwnSettings;
-            _limits = value;
-            _settings = before == OwnSettings ? _settings : OwnSettings.Over(defaults);
-        }
+        get => _head.Limits;
+        set => _head = ReferenceEquals(value, _head.Limits) ? _head : _head with { Limits = value };
     }
 
-    public QueueSettings OwnSettings => _limits?.Settings ?? QueueSettings.None;
+    public QueueSettings OwnSettings => Limits?.Settings ?? QueueSettings.None;
 
     /// <summary>The settings that hold for this queue.</summary>
-    public QueueSettings Settings => _settings ?? defaults;
+    public QueueSettings Settings => Limits is null ? _defaults : OwnSettings.Over(_defaults);
 
-    /// <summary>The token of the latest attempt, for the figures. No snapshot has it, so no answer may depend on it.</summary>
-    public long LastToken { get; set; }
+    public bool IsEmpty => Limits is null && HasNoJobs;
 
-    public int ReadyCount => _jobs.Count - _timed.Count;
+    private bool HasNoJobs => Count == 0 && DeadCount == 0 && ResultCount == 0;
 
-    public int TakenCount { get; private set; }
+    private int EndedMax => _state.Level >= Levels.StoresWork ? EndedAtOnce : int.MaxValue;
 
-    public int DelayedCount => _timed.Count - TakenCount;
+    /// <summary>Lists the jobs after a number that are not dead, sorted by number.</summary>
+    public IEnumerable<Job> JobsAfter(long number) => ListJobs(QueueRow.Alive, number);
 
-    public bool HasNoJobs => _jobs.Count == 0 && _dead.Count == 0 && _results.Count == 0;
-
-    public bool IsEmpty => HasNoJobs && Limits is null;
-
-    /// <summary>Copies the queue in constant time.</summary>
-    public JobQueue Copy() => new(defaults)
-    {
-        _jobs = _jobs.Copy(),
-        _ready = _ready.Copy(),
-        _timed = _timed.Copy(),
-        _byId = _byId.Copy(),
-        _byAge = _byAge.Copy(),
-        _dead = _dead.Copy(),
-        _deaths = _deaths.Copy(),
-        _lastDeath = _lastDeath,
-        _results = _results.Copy(),
-        _resultEnds = _resultEnds.Copy(),
-        Dropped = Dropped,
-        LastToken = LastToken,
-        _limits = _limits,
-        _settings = _settings,
-        TakenCount = TakenCount,
-        NotedEndMs = NotedEndMs,
-        Bytes = Bytes,
-        NotedBytes = NotedBytes,
-    };
-
-    /// <summary>Returns the jobs after a number that are not dead, sorted by number.</summary>
-    public IEnumerable<Job> JobsAfter(long number) => _jobs.From(number).Select(static pair => pair.Value).SkipWhile(job => job.Number == number);
-
-    /// <summary>Returns the dead jobs after a number, sorted by number. Unlike the order of deaths, this order still has a job's place after the job was discarded.</summary>
-    public IEnumerable<Job> DeadAfter(long number) => _deaths.From(number).SkipWhile(pair => pair.Key == number).Select(pair => FindDead(pair.Key)!);
+    /// <summary>Lists the dead jobs after a number, sorted by number. So a list can go on after a job that was discarded.</summary>
+    public IEnumerable<Job> DeadAfter(long number) => ListJobs(QueueRow.Dead, number);
 
     /// <summary>Finds a job by its number, dead or not.</summary>
-    public Job? Find(long number) => _jobs.TryGet(number, out var job) ? job : FindDead(number);
+    public Job? Find(long number) => FindAlive(number) ?? FindDead(number);
 
     /// <summary>Finds a job by the caller's id, dead or not.</summary>
-    public Job? FindById(string id) => !_byId.TryGet(id, out var number) ? null : Find(number);
+    public Job? FindById(string id) => _state.Index.GetSum(_keys.Id(id)) is > 0 and var number ? Find(number) : null;
 
-    /// <summary>Finds a job that is taken with a token.</summary>
-    public Job? Held(long number, long token) => _jobs.TryGet(number, out var job) && job.Token > 0 && job.Token == token ? job : null;
+    /// <summary>Finds a job that is taken with a token, and whose lease has not ended.</summary>
+    public Job? Held(long number, long token, long nowMs) =>
+        FindAlive(number) is { Token: > 0 } job && job.Token == token && job.UntilMs > nowMs ? job : null;
 
-    /// <summary>Finds a dead job.</summary>
-    public Job? FindDead(long number) => _deaths.TryGet(number, out var death) && _dead.TryGet(death, out var job) ? job : null;
+    public Job? FindDead(long number) => FindJob(QueueRow.Dead, number);
 
-    /// <summary>Returns the number of jobs that are not dead at a time, before <see cref="Settle"/> is called for that time.</summary>
-    public int CountAt(long nowMs)
+    public JobContent GetContent(Job job) => _state.TryRead(_keys.Row(QueueRow.Content, job.Number), out var reader)
+        ? JobContent.Read(ref reader)
+        : throw new InvalidOperationException($"job {job.Number} has no content");
+
+    /// <summary>Returns the first ready job; null if there is none, or if the limits allow none.</summary>
+    public Job? FirstReady(long nowMs) =>
+        Limits?.Allow(TakenCount, nowMs) != false && FindOffered() is > 0 and var number ? GetAlive(number) : null;
+
+    /// <summary>Counts the living and the dead jobs, as <see cref="Settle"/> would leave them at a time.</summary>
+    /// <param name="isWhole">Whether <see cref="EndAllLeases"/> follows.</param>
+    public (long Alive, long Dead) CountAllAt(long nowMs, bool isWhole = false)
     {
-        var over = _timed.All().TakeWhile(timed => timed.Key.UntilMs <= nowMs);
-        var dying = over.Count(timed => IsDying(GetJob(timed.Key.Number), nowMs));
-        return _jobs.Count - dying;
-    }
-
-    /// <summary>Returns the numbers of jobs that are not dead, and of stored dead jobs, as <see cref="Settle"/> would leave them at a time.</summary>
-    public (int Alive, int Dead) CountAllAt(long nowMs, int version)
-    {
-        var alive = CountAt(nowMs);
-        var dead = _dead.Count + (_jobs.Count - alive);
-        return (alive, version >= Levels.KeepsFailedWork ? dead : (int)Math.Min(Settings.DeadMax, dead));
-    }
-
-    /// <summary>Computes <see cref="QueueFigures.Unattended"/>, as <see cref="Settle"/> would leave the queue at a time.</summary>
-    public int CountUnattended(long nowMs)
-    {
-        var over = _timed.All().TakeWhile(timed => timed.Key.UntilMs <= nowMs).Select(timed => GetJob(timed.Key.Number));
-        var isWorkedOn = TakenCount > 0 && TakenCount > over.Count(static job => job.Token > 0);
-        return !isWorkedOn && (_ready.First is not null || over.Any(OffersJob)) ? ReadyCount + over.Count(Lives) : 0;
-
-        bool Lives(Job job) => !IsDying(job, nowMs);
-
-        bool OffersJob(Job job) => job.OrderKey is { } key ? _ready.ListOrdered(key).FirstOrDefault(Lives)?.UntilMs <= nowMs : Lives(job);
+        var dying = FindEnded(QueueList.Leases, nowMs) is null
+            ? 0
+            : ListEnded(QueueList.Leases, nowMs).Take(isWhole ? int.MaxValue : EndedMax).Count(job => IsDying(job, nowMs));
+        var dead = DeadCount + dying;
+        return (Count - dying, _state.Level >= Levels.KeepsFailedWork ? dead : Math.Min(Settings.DeadMax, dead));
     }
 
     /// <summary>Finds since when the oldest job that is not dead has been due; null if none is.</summary>
-    public long? FindOldestTime(long nowMs) => _byAge.All()
-        .TakeWhile(pair => pair.Key.SinceMs <= nowMs)
-        .Where(pair => !IsDying(GetJob(pair.Key.Number), nowMs))
-        .Select(static pair => (long?)pair.Key.SinceMs)
-        .FirstOrDefault();
+    public long? FindOldestTime(long nowMs) =>
+        ListEnded(QueueList.Ages, nowMs).Where((job, passed) => passed >= EndedMax || !IsDying(job, nowMs)).FirstOrDefault()?.SinceMs;
 
-    /// <summary>Whether the queue has no jobs and no limits, and only results whose time is over.</summary>
-    public bool IsEmptyAt(long nowMs) =>
-        Limits is null && _jobs.Count == 0 && _dead.Count == 0 && !(_resultEnds.TryLast(out var last, out _) && last.UntilMs > nowMs);
-
-    /// <summary>Processes the expired leases and delays, the earliest first.</summary>
+    /// <summary>Processes ended leases, then ended delays, the earliest first. If they are too many, the leader goes on.</summary>
     /// <param name="nowMs">The time.</param>
     /// <param name="reason">The reason for jobs that die.</param>
     public void Settle(long nowMs, string? reason)
     {
-        while (_timed.TryFirst(out var first, out _) && first.UntilMs <= nowMs)
+        // The steps of an atomic call have one time, and share the room for their images.
+        if (nowMs <= _head.BehindAtMs)
         {
-            var job = GetJob(first.Number);
-            if (job.Token > 0)
+            return;
+        }
+
+        var left = (long)EndedMax * ImageBytesOfJob;
+        Job? ended;
+        while ((ended = FindEnded(QueueList.Leases, nowMs) ?? FindEnded(QueueList.Delays, nowMs)) is not null && left > 0)
+        {
+            left -= ImageBytesOfJob + (2 * Encoding.UTF8.GetByteCount(ended.OrderKey ?? ""));
+            if (ended.Token > 0)
             {
-                GiveBack(job, untilMs: 0, reason);
+                GiveBack(ended, untilMs: 0, reason);
             }
             else
             {
-                Place(job, untilMs: 0);
+                Place(ended, untilMs: 0);
             }
         }
-    }
 
-    /// <summary>Adds a job.</summary>
-    public void Add(Job job)
-    {
-        Changed?.Add(job.Number);
-        _jobs.Set(job.Number, job);
-        Register(job);
-        Index(job);
-        if (job.SinceMs > 0)
+        if (ended is not null || _head.BehindAtMs > 0)
         {
-            _byAge.Set((job.SinceMs, job.Number), true);
+            _head = _head with { BehindAtMs = ended is null ? 0 : nowMs };
         }
     }
 
-    /// <summary>Adds a dead job.</summary>
-    public void AddDead(Job job)
+    /// <summary>Processes the ended leases that <see cref="Settle"/> has left. An operation on all jobs needs that.</summary>
+    public void EndAllLeases(long nowMs)
     {
-        Changed?.Add(job.Number);
-        Register(job);
-        _dead.Set(++_lastDeath, job);
-        _deaths.Set(job.Number, _lastDeath);
-    }
-
-    /// <summary>Below <see cref="Levels.KeepsFailedWork"/>, drops the oldest dead jobs that are too many.</summary>
-    public void DropDead(int version)
-    {
-        while (version < Levels.KeepsFailedWork && _dead.Count > Settings.DeadMax && _dead.TryFirst(out _, out var first))
+        while (FindEnded(QueueList.Leases, nowMs) is { } ended)
         {
-            Forget(first);
-            Dropped++;
+            GiveBack(ended, untilMs: 0, LeaseEnded);
         }
     }
 
-    /// <summary>Returns the first ready job; null if there is none, or if the limits allow none.</summary>
-    public Job? FirstReady(long nowMs) => _ready.First is { } number && Limits?.Allow(TakenCount, nowMs) != false ? GetJob(number) : null;
+    /// <summary>Adds a job. If it has a <see cref="Job.Death"/>, it becomes the last of the dead ones.</summary>
+    public void Add(Job job, JobContent content)
+    {
+        // A purged job may still have the id.
+        if (_head.Purged != QueueParts.None && content.Id is { } id && _state.Index.GetSum(_keys.Id(id)) is > 0 and var purged)
+        {
+            _state.Write(_keys.Row(QueueRow.Content, purged), null);
+        }
+
+        _state.Write(_keys.Row(QueueRow.Content, job.Number), content.Pack());
+        if (job.Death > 0)
+        {
+            AddDead(job);
+        }
+        else
+        {
+            Store(job, isRemoved: false, wasTaken: false);
+        }
+    }
 
     /// <summary>Starts or extends the lease of a job.</summary>
     /// <returns>The changed job.</returns>
@@ -225,7 +200,7 @@ internal sealed partial class JobQueue(QueueSettings defaults)
             return false;
         }
 
-        Remove(job);
+        Store(job, isRemoved: true, wasTaken: true);
         AddDead(job with { Token = 0, UntilMs = 0, LeaseSeconds = 0, Reason = reason });
         return true;
     }
@@ -233,148 +208,134 @@ internal sealed partial class JobQueue(QueueSettings defaults)
     /// <summary>Returns a job that was not attempted. It becomes ready, at once or after a delay, and the attempt does not count.</summary>
     public void Return(Job job, long untilMs) => Place(job with { Attempts = job.Attempts - 1 }, untilMs);
 
-    /// <summary>Removes a job that is not dead.</summary>
+    /// <summary>Makes a dead job ready again.</summary>
+    public void Revive(Job dead, long sinceMs)
+    {
+        _state.Write(_keys.Row(QueueRow.Dead, dead.Number), null);
+        Store(dead with { Attempts = 0, Death = 0, Reason = null, SinceMs = sinceMs }, isRemoved: false, wasTaken: false);
+    }
+
+    /// <summary>Removes a job, dead or not.</summary>
     public void Remove(Job job)
     {
-        Unindex(job.Number);
-        _jobs.Remove(job.Number);
-        _byAge.Remove((job.SinceMs, job.Number));
-        Unregister(job);
-    }
-
-    /// <summary>Removes the ready and the delayed jobs. It builds the indexes anew, because a queue may have millions of them.</summary>
-    public void RemoveWaiting()
-    {
-        Job[] taken = [.. _timed.All().Select(timed => GetJob(timed.Key.Number)).Where(static job => job.Token > 0)];
-        Changed?.UnionWith(Jobs.Select(static job => job.Number));
-        (_jobs, _ready, _timed, _byId, _byAge, TakenCount) = (new(), new(), new(), new(), new(), 0);
-        Bytes = Results.Sum(static done => (long)done.Bytes);
-        Array.ForEach(taken, Add);
-        foreach (var job in Dead)
+        _state.Write(_keys.Row(QueueRow.Content, job.Number), null);
+        if (job.Death > 0)
         {
-            Register(job);
+            _state.Write(_keys.Row(QueueRow.Dead, job.Number), null);
+        }
+        else
+        {
+            Store(job, isRemoved: true, wasTaken: job.Token > 0);
         }
     }
 
-    /// <summary>Removes a dead job.</summary>
-    public void Forget(Job job)
+    /// <summary>Below <see cref="Levels.KeepsFailedWork"/>, drops the oldest dead jobs that are too many.</summary>
+    public void DropDead()
     {
-        Changed?.Add(job.Number);
-        if (_deaths.Remove(job.Number, out var death))
+        while (_state.Level < Levels.KeepsFailedWork && DeadCount > Settings.DeadMax)
         {
-            _dead.Remove(death);
+            Remove(Dead.First());
+            Dropped++;
         }
-
-        Unregister(job);
     }
 
-    /// <summary>Restores the jobs that an update has changed.</summary>
-    /// <param name="formers">The jobs before the update, the dead ones in the order of their deaths.</param>
-    public void PutBack(IReadOnlyList<FormerJob> formers)
+    /// <summary>Gives all dead jobs a new order of deaths.</summary>
+    public void ReplaceDead(IReadOnlyList<Job> dead)
     {
-        foreach (var (number, _, _) in formers)
+        _head = _head with { LastDeath = 0 };
+        foreach (var job in dead)
         {
-            if (_jobs.TryGet(number, out var job))
-            {
-                Remove(job);
-            }
-            else if (FindDead(number) is { } dead)
-            {
-                Forget(dead);
-            }
-
-            DropResult(number);
+            AddDead(job);
         }
-
-        foreach (var former in formers.Where(static former => former is { Job: not null, DeadBefore: null }))
-        {
-            if (former.Job!.IsDone)
-            {
-                AddResult(former.Job);
-            }
-            else
-            {
-                Add(former.Job);
-            }
-        }
-
-        PutBackDead([.. formers.Where(static former => former.DeadBefore is not null)]);
     }
 
-    private void PutBackDead(FormerJob[] formers)
+    /// <summary>Stores the head. A queue that is empty leaves no row.</summary>
+    public void EndChange()
     {
-        if (formers.Length == 0)
+        if (_head.Dropped > 0 && HasNoJobs)
+        {
+            Dropped = 0;
+        }
+
+        if (_head.LastDeath > 0 && DeadCount == 0)
+        {
+            _head = _head with { LastDeath = 0 };
+        }
+
+        FlipEmptyPartsBack();
+        if (_head != _storedHead)
+        {
+            _state.Write(_keys.Rows(QueueRow.Head), _head == QueueHead.None ? null : _head.Pack());
+            _storedHead = _head;
+        }
+    }
+
+    private long GetCount(QueueCount count) => _state.Index.GetSum(_keys.Count(count));
+
+    public bool IsDying(Job job, long nowMs) => job.Token > 0 && job.UntilMs <= nowMs && job.Attempts >= Settings.AttemptsMax;
+
+    private Job? FindJob(QueueRow kind, long number) =>
+        _state.TryRead(_keys.Row(kind, number), out var reader) ? Job.Read(number, ref reader) : null;
+
+    private Job? FindAlive(long number) => FindJob(QueueRow.Alive, number);
+
+    private Job GetAlive(long number) => FindAlive(number) ?? throw new InvalidOperationException($"job {number} is not in the queue");
+
+    /// <summary>Finds the number of the job that a worker gets next; 0 if none is offered.</summary>
+    public long FindOffered() => _state.Index.FindFirst(_keys.List(QueueList.Offered)).Others?.Number() ?? 0;
+
+    private Job? FindEnded(QueueList line, long nowMs) =>
+        _state.Index.FindFirst(_keys.List(line)) is (var atMs, { } others) && atMs <= nowMs ? GetAlive(others.Number()) : null;
+
+    private IEnumerable<Job> ListJobs(QueueRow kind, long after) =>
+        _state.ListRows(_keys, kind, after).Select(static row => Job.Unpack(row.Number, row.Value));
+
+    private IEnumerable<long> ListNumbers(QueueList line) => ListNumbers(line, last: long.MaxValue);
+
+    /// <summary>Lists the numbers of the jobs in a line, up to a rank or time.</summary>
+    private IEnumerable<long> ListNumbers(QueueList line, long last) =>
+        _state.Index.ListUntil(_keys.List(line), last).Select(static entry => entry.Number());
+
+    public IEnumerable<Job> ListEnded(QueueList line, long nowMs) => ListNumbers(line, nowMs).Select(GetAlive);
+
+    /// <summary>Lists the living jobs with an order key from a number on, the oldest first.</summary>
+    public IEnumerable<Job> ListOrdered(string orderKey, long first) => _state.Index
+        .List(_keys.Ordered(orderKey).Finish(), _keys.Ordered(orderKey).Number(first).Finish())
+        .Select(entry => GetAlive(entry.Others.Number()));
+
+    public OrderTurn? FindTurn(string orderKey) => _state.TryRead(_keys.Turn(orderKey), out var reader) ? OrderTurn.Read(ref reader) : null;
+
+    private void AddDead(Job job)
+    {
+        _head = _head with { LastDeath = _head.LastDeath + 1 };
+        _state.Write(_keys.Row(QueueRow.Dead, job.Number), (job with { Death = _head.LastDeath }).Pack());
+    }
+
+    private Job Place(Job job, long untilMs, long token = 0, long leaseSeconds = 0)
+    {
+        var placed = job with { Token = token, UntilMs = untilMs, LeaseSeconds = leaseSeconds };
+        Store(placed, isRemoved: false, wasTaken: job.Token > 0);
+        return placed;
+    }
+
+    /// <summary>Writes or removes the row of a living job, and keeps the turn of its order key.</summary>
+    private void Store(Job job, bool isRemoved, bool wasTaken)
+    {
+        _state.Write(_keys.Row(QueueRow.Alive, job.Number), isRemoved ? null : job.Pack());
+        if (job.OrderKey is not { } orderKey)
         {
             return;
         }
 
-        var dead = Dead.ToList();
-        foreach (var (_, job, deadBefore) in formers)
+        var former = FindTurn(orderKey);
+        var isTaken = (!isRemoved && job.Token > 0) || (former is { IsTaken: true } && !wasTaken);
+        var oldest = former?.Oldest < job.Number ? GetAlive(former.Oldest)
+            : isRemoved ? ListOrdered(orderKey, job.Number).FirstOrDefault()
+            : job;
+        var turn = oldest is null ? null : new OrderTurn(oldest.Number, isTaken, oldest.UntilMs == 0, oldest.Priority);
+        if (turn != former)
         {
-            dead.Insert(deadBefore!.Value, job!);
-            Register(job!);
-        }
-
-        (_dead, _deaths) = (new(), new());
-        foreach (var job in dead)
-        {
-            _dead.Set(++_lastDeath, job);
-            _deaths.Set(job.Number, _lastDeath);
-        }
-    }
-
-    private bool IsDying(Job job, long nowMs) => job.Token > 0 && job.UntilMs <= nowMs && job.Attempts >= Settings.AttemptsMax;
-
-    private Job GetJob(long number) =>
-        _jobs.TryGet(number, out var job) ? job : throw new InvalidOperationException($"job {number} is not in the queue");
-
-    private Job Place(Job job, long untilMs, long token = 0, long leaseSeconds = 0)
-    {
-        Unindex(job.Number);
-        var placed = job with { Token = token, UntilMs = untilMs, LeaseSeconds = leaseSeconds };
-        _jobs.Set(job.Number, placed);
-        Index(placed);
-        return placed;
-    }
-
-    private void Index(Job job)
-    {
-        _ready.Add(job);
-        TakenCount += job.Token > 0 ? 1 : 0;
-        if (job.UntilMs != 0)
-        {
-            _timed.Set((job.UntilMs, job.Number), true);
-        }
-    }
-
-    // The index contains the stored version of the job, which may differ from the caller's.
-    private void Unindex(long number)
-    {
-        Changed?.Add(number);
-        var job = GetJob(number);
-        _ready.Remove(job);
-        TakenCount -= job.Token > 0 ? 1 : 0;
-        if (job.UntilMs != 0)
-        {
-            _timed.Remove((job.UntilMs, number));
-        }
-    }
-
-    private void Register(Job job)
-    {
-        Bytes += job.Bytes;
-        if (job.Id is not null)
-        {
-            _byId.Set(job.Id, job.Number);
-        }
-    }
-
-    private void Unregister(Job job)
-    {
-        Bytes -= job.Bytes;
-        if (job.Id is not null)
-        {
-            _byId.Remove(job.Id);
+            _state.Write(_keys.Turn(orderKey), turn?.Pack());
         }
     }
 }

@@ -26,7 +26,7 @@ internal static class QueueConfiguration
             + "\"defaults\":" + """{"leaseSecondsDefault":30,"attemptsMax":5,"jobsMax":100000,"deadMax":1000,"bodyBytesMax":65536}}""",
     })
     {
-        Apply = static (machine, call, _) => Describe(machine, machine.State.Look(call.Text("queue"))),
+        Apply = static (machine, call, _) => Describe(machine, machine.Open(call.Text("queue"))),
     };
 
     private static Operation<QueueMachine> Configure => new(Show.Definition with
@@ -44,7 +44,7 @@ internal static class QueueConfiguration
     private static Outcome? Refuse(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
     {
         var deadMax = queue.OwnSettings.With(call).Over(machine.Defaults).DeadMax;
-        var dead = queue.CountAllAt(nowMs, machine.Version).Dead;
+        var dead = queue.CountAllAt(nowMs).Dead;
         return dead > deadMax && machine.Version < Levels.KeepsFailedWork
             ? Outcome.Refused(TooManyDead, $"The queue has {dead} dead jobs, but deadMax would be {deadMax}. Remove or redrive some first.")
             : null;
@@ -54,12 +54,11 @@ internal static class QueueConfiguration
     {
         var limits = (queue.Limits ?? QueueLimits.None) with { Settings = queue.OwnSettings.With(call) };
         queue.Limits = limits.NullIfNone();
-        machine.State.Add(call.Text("queue"), queue);
         return Describe(machine, queue);
     }
 
-    private static Outcome Describe(QueueMachine machine, JobQueue? queue) =>
-        Outcome.Done((queue?.Settings ?? machine.Defaults).ToValue(), machine.Defaults.ToValue());
+    private static Outcome Describe(QueueMachine machine, JobQueue queue) =>
+        Outcome.Done(queue.Settings.ToValue(), machine.Defaults.ToValue());
 
     private static ParameterDefinition Parameter(SettingDefinition setting) =>
         new(setting.Name, ValueType.Long, $"{setting.Summary} With 0, the manifest's value holds again.")

@@ -33,7 +33,7 @@ internal sealed record QueueLimits(long? TakenMax, long? TakesPerSecond)
 
     public QueueLimits WithoutOldTakes(long nowMs) => this with { Takes = [.. ListRecent(nowMs)] };
 
-    public bool Allow(int taken, long nowMs) =>
+    public bool Allow(long taken, long nowMs) =>
         !(taken >= TakenMax) && !(TakesPerSecond is { } most && ListRecent(nowMs).Sum(static takes => takes.Count) >= most);
 
     public QueueLimits AfterTake(long nowMs)

@@ -1,7 +1,7 @@
-using System.Buffers;
 using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.Services.Leases;
+using Csmr.Services.OlderForms;
 
 namespace Csmr.Services.Queues;
 
@@ -16,29 +16,41 @@ public sealed class QueueMachineType : IStateMachineType
 }
 
 internal sealed class QueueMachine(MachineSettings settings)
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver,
-        IStreamedStateMachine, ISizedStateMachine, INumberingStateMachine
+    : QueueForms(QueueSettings.Of(settings)), ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver,
+        INumberingStateMachine
 {
-    // In the copy that Save makes: the queue whose changes are recorded.
-    private JobQueue? _tried;
+    /// <summary>Q2: the leader has one batch of due calls under way. So many of them may each change thousands of rows.</summary>
+    public const int LongCallsMax = 4;
 
-    public QueueState State { get; private set; } = new();
+    private const int LastTokensMax = 10_000;
 
-    public long DataBytes => State.Bytes;
+    // The token of the latest attempt in some queues, for the figures. No snapshot has it, so no answer may depend on it.
+    private OrderedMap<OrdinalKey, long> _lastTokens = new();
 
-    public int Version { get; private set; } = MachineDefinition.FirstVersion;
+    public int Version => State.Level;
 
-    public QueueSettings Defaults { get; } = QueueSettings.Of(settings);
+    /// <summary>Whether it stores the length of leases, and why a job is dead.</summary>
+    public bool KeepsMore => Version >= Replay.QueuesCountDropped;
 
     public bool HasSchedules => false;
 
     public long DueAtMs => State.FirstEndMs;
 
-    public IEnumerable<Invocation> FindDue(long nowMs) => State.FindExpiredResults(nowMs).Select(QueueOperations.ToDropResults);
+    public override bool HasPurgedRows => State.FirstEndMs == QueueHead.SweepAtMs;
+
+    public IEnumerable<Invocation> FindDue(long nowMs)
+    {
+        var longCalls = 0;
+        foreach (var name in State.ListDue(nowMs))
+        {
+            if (!Open(name).Head.HasLongWork || ++longCalls <= LongCallsMax)
+            {
+                yield return QueueOperations.ToDropResults(name);
+            }
+        }
+    }
 
     public bool MayMeetEnded(Invocation read, long nowMs) => Version >= Replay.QueuesEndOnTime;
-
-    public Outcome Apply(Invocation invocation, in ApplyContext context) => QueueOperations.Table.Apply(this, invocation, context);
 
     public MessageFailure? Receive(Message message, in ApplyContext context)
     {
@@ -47,80 +59,32 @@ internal sealed class QueueMachine(MachineSettings settings)
         return outcome.IsDone ? null : MessageFailure.Of(outcome, isTemporary: outcome.Code == QueueOperations.Full);
     }
 
-    public Footprint FootprintOf(Invocation invocation) => QueueOperations.Table.FootprintOf(invocation);
-
-    public void Snapshot(IBufferWriter<byte> output) => QueueCodec.Write(State, output);
-
-    public IStateView Capture() => new StateView<QueueState>(State.Copy(), QueueCodec.Write);
-
-    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
-
-    public void Restore(ref WireReader reader) => State = QueueCodec.Read(ref reader, NewQueue, Version);
-
-    public void Raise(int version)
-    {
-        Version = version;
-        State.Raise(version);
-    }
-
-    public IEnumerable<StateItem> CaptureItems() => QueueCodec.Items(State.Copy());
-
-    public void Take(StateItem item) => QueueCodec.Take(item, State, NewQueue, Version);
-
-    public IEnumerable<StateItem> ItemsIn(string from, string? to) => QueueCodec.Items(State, from, to);
-
-    public void Forget(string key) => State.Remove(key);
+    public override Footprint FootprintOf(Invocation invocation) => QueueOperations.Table.FootprintOf(invocation);
 
     public void SkipNumbers(long last) => State.RaiseNumber(last);
 
-    public void Succeed(IStateMachine former) => State.RaiseNumber(((QueueMachine)former).State.LastNumber);
-
-    /// <summary>Executes the update on a copy, which costs little, to see which jobs it changes: ended leases may change others than the one that it is about.</summary>
-    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
+    public IEnumerable<QueueFigures> CaptureFigures(long nowMs)
     {
-        var trial = (QueueMachine)MemberwiseClone();
-        trial.State = State.Copy();
-        var name = invocation.Text("queue");
-        var queue = trial._tried = trial.FindQueue(name);
-        queue.Changed = [];
-        trial.Apply(invocation, context);
-        return QueueImage.Write(name, State.Look(name), queue);
+        var state = CopyState();
+        var tokens = _lastTokens.Copy();
+        return state.ListNames()
+            .Select(name => new QueueGauge(Open(state, name)).Measure(nowMs, tokens.TryGet(name, out var token) ? token : 0));
     }
 
-    public void PutBack(ReadOnlyMemory<byte> saved)
-    {
-        var reader = new WireReader(saved);
-        var name = reader.String();
-        var queue = FindQueue(name);
-        QueueImage.PutBack(ref reader, queue);
-        State.Add(name, queue);
-        State.EndChange(name, queue);
-    }
-
-    public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => State.Copy().Queues.Select(pair =>
-    {
-        var (alive, dead) = pair.Value.CountAllAt(nowMs, Version);
-        return new QueueFigures(alive, dead, nowMs - (pair.Value.FindOldestTime(nowMs) ?? nowMs))
-        {
-            Name = pair.Key.Text,
-            Unattended = pair.Value.CountUnattended(nowMs),
-            Progress = Math.Max(pair.Value.LastToken, pair.Value.Jobs.FirstOrDefault()?.Number ?? 0),
-            IsPaused = pair.Value.Limits?.TakenMax == 0,
-        };
-    });
+    public JobQueue Open(string name) => Open(State, name);
 
     /// <summary>Begins the next attempt of a ready job.</summary>
     public Job GiveOut(JobQueue queue, Job job, Value leaseSeconds, long nowMs)
     {
+        var token = State.DrawNumber();
+        _lastTokens = _lastTokens.Count > LastTokensMax ? new() : _lastTokens;
+        _lastTokens.Set(queue.Name, token);
         queue.Limits = queue.Limits?.AfterTake(nowMs);
-        queue.LastToken = State.NextNumber();
-        return Lease(queue, job with { Attempts = job.Attempts + 1 }, queue.LastToken, leaseSeconds, nowMs);
+        return Lease(queue, job with { Attempts = job.Attempts + 1 }, token, leaseSeconds, nowMs);
     }
 
     /// <summary>Returns the value for <see cref="Job.SinceMs"/> of a job that is due at a time.</summary>
     public long Since(long dueMs) => Version >= Replay.ManagesQueues ? dueMs : 0;
-
-    public JobQueue FindQueue(string name) => _tried ?? State.Find(name) ?? NewQueue();
 
     public Job Lease(JobQueue queue, Job job, long token, Value leaseSeconds, long nowMs)
     {
@@ -128,7 +92,7 @@ internal sealed class QueueMachine(MachineSettings settings)
             : job.LeaseSeconds > 0 ? job.LeaseSeconds
             : queue.Settings.LeaseSecondsDefault;
         seconds = Math.Clamp(seconds, 1, LeaseTime.SecondsMax);
-        return queue.Lease(job, token, LeaseTime.After(seconds, nowMs), State.KeepsMore ? seconds : 0);
+        return queue.Lease(job, token, LeaseTime.After(seconds, nowMs), KeepsMore ? seconds : 0);
     }
 
     public bool Complete(JobQueue queue, Job? job, Value result, Value resultSeconds, long nowMs)
@@ -144,8 +108,8 @@ internal sealed class QueueMachine(MachineSettings settings)
         {
             var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), isNewer ? 0 : 1, LeaseTime.SecondsMax);
             var untilMs = seconds == 0 ? long.MaxValue : LeaseTime.After(seconds, nowMs);
-            queue.MakeRoomForResult(Version);
-            queue.AddResult(new Job(job.Number, result.IsNull ? [] : result.AsJson(), null) { IsDone = true, UntilMs = untilMs });
+            queue.MakeRoomForResult();
+            queue.AddResult(JobResult.Of(job.Number, untilMs, result.IsNull ? [] : result.AsJson()));
         }
 
         return true;
@@ -156,16 +120,16 @@ internal sealed class QueueMachine(MachineSettings settings)
         var hasRoom = job is not null && queue.Count < queue.Settings.JobsMax;
         if (hasRoom)
         {
-            queue.Forget(job!);
-            queue.Add(job! with { Attempts = 0, Reason = null, SinceMs = Since(nowMs) });
+            queue.Revive(job!, Since(nowMs));
         }
 
         return hasRoom;
     }
 
-    public long Delay(Value delaySeconds, long nowMs) => delaySeconds.IsNull || (State.KeepsMore && delaySeconds.AsLong() <= 0)
+    public long Delay(Value delaySeconds, long nowMs) => delaySeconds.IsNull || (KeepsMore && delaySeconds.AsLong() <= 0)
         ? 0
         : LeaseTime.After(Math.Clamp(delaySeconds.AsLong(), 1, LeaseTime.SecondsMax), nowMs);
 
-    private JobQueue NewQueue() => new(Defaults);
+    protected override Outcome Execute(Invocation invocation, in ApplyContext context) =>
+        QueueOperations.Table.Apply(this, invocation, context);
 }

@@ -37,14 +37,11 @@ internal static class QueueManagement
             """,
     })
     {
-        Apply = OnQueue(static (_, queue, call, nowMs) => Find(queue, call, nowMs) switch
-        {
-            null => Outcome.Done(new Value[call.Operation.Fields.Count]),
-            { IsDone: true } done => Outcome.Done([Value.Of(done.State), .. new Value[6], GetEnd(done), GetBody(done)]),
-            var job => Outcome.Done(
-                GetState(queue, job), GetBody(job), Value.Of(job.Attempts), Value.Of(job.Reason), Value.Of(job.Id), Value.Of(job.Priority),
-                Value.Of(job.OrderKey), GetEnd(job), Value.Null),
-        }),
+        Apply = OnQueue(static (_, queue, call, nowMs) =>
+            queue.Find(call.Number("job")) is { } job ? Describe(job, queue.GetContent(job))
+            : FindResult(queue, call, nowMs) is { } done
+                ? Outcome.Done([Value.Of(JobResult.State), .. new Value[6], ToEnd(done.UntilMs), done.Value])
+            : Outcome.Done(new Value[call.Operation.Fields.Count])),
     };
 
     private static Operation<QueueMachine> Cancel => new(Define("cancel", "Removes a job that is ready or delayed.", Number) with
@@ -60,9 +57,9 @@ internal static class QueueManagement
     {
         Apply = OnQueue(static (_, queue, call, nowMs) =>
         {
-            var job = Find(queue, call, nowMs);
-            var state = job is null ? Value.Null : GetState(queue, job);
-            var isWaiting = state == Value.Of("ready") || state == Value.Of("delayed");
+            var job = queue.Find(call.Number("job"));
+            var state = Value.Of(job?.State ?? (FindResult(queue, call, nowMs) is null ? null : JobResult.State));
+            var isWaiting = job is { Token: 0, Death: 0 };
             if (isWaiting)
             {
                 queue.Remove(job!);
@@ -84,16 +81,17 @@ internal static class QueueManagement
         Example = """{"count":130}""",
     })
     {
-        Apply = OnQueue(static (_, queue, call, _) =>
+        Apply = OnQueue(static (_, queue, call, nowMs) =>
         {
+            queue.EndAllLeases(nowMs);
             var before = queue.Count + queue.DeadCount;
             if (call["dead"] == Value.Of(true))
             {
-                Array.ForEach([.. queue.Dead], queue.Forget);
+                queue.PurgeDead();
             }
             else
             {
-                queue.RemoveWaiting();
+                queue.PurgeWaiting();
             }
 
             return Outcome.Done(Value.Of(before - queue.Count - queue.DeadCount));
@@ -107,12 +105,7 @@ internal static class QueueManagement
         Example = """{"count":130}""",
     })
     {
-        Apply = OnQueue(static (_, queue, _, nowMs) =>
-        {
-            var results = queue.Results.ToList();
-            results.ForEach(done => queue.DropResult(done.Number));
-            return Outcome.Done(Value.Of(results.Count(done => done.UntilMs > nowMs)));
-        }),
+        Apply = OnQueue(static (_, queue, _, nowMs) => Outcome.Done(Value.Of(queue.PurgeResults(nowMs)))),
     };
 
     private static Operation<QueueMachine> SetLimits => new(Define(
@@ -121,14 +114,13 @@ internal static class QueueManagement
         Limit("takenMax", 0, "The most jobs that are taken at once; 0 pauses the queue."),
         Limit("takesPerSecond", 1, "The most attempts that begin in any second.")))
     {
-        Apply = OnQueue(static (machine, queue, call, _) =>
+        Apply = OnQueue(static (_, queue, call, _) =>
         {
             var (takenMax, perSecond) = (Read("takenMax"), Read("takesPerSecond"));
 
             // Programs send their limits at each start. That must not allow further takes in the same second.
             var takes = (takenMax ?? perSecond) is null ? [] : queue.Limits?.Takes ?? [];
             queue.Limits = new QueueLimits(takenMax, perSecond) { Takes = takes, Settings = queue.OwnSettings }.NullIfNone();
-            machine.State.Add(call.Text("queue"), queue);
             return Outcome.Done(Value.Of(true));
 
             long? Read(string name) => call.NumberOrNull(name) is { } given ? Math.Clamp(given, 0, LimitMax) : null;
@@ -163,14 +155,14 @@ internal static class QueueManagement
             Maximum = LimitMax,
         }.AsGuard();
 
-    private static Job? Find(JobQueue queue, Invocation call, long nowMs) =>
-        queue.Find(call.Number("job")) ?? (queue.FindResult(call.Number("job")) is { } done && done.UntilMs > nowMs ? done : null);
+    private static JobResult? FindResult(JobQueue queue, Invocation call, long nowMs) =>
+        queue.FindResult(call.Number("job")) is { } done && done.UntilMs > nowMs ? done : null;
 
-    private static Value GetState(JobQueue queue, Job job) => Value.Of(queue.FindDead(job.Number) is null ? job.State : "dead");
+    private static Outcome Describe(Job job, JobContent content) => Outcome.Done(
+        Value.Of(job.State), Value.OfJson(content.Body), Value.Of(job.Attempts), Value.Of(job.Reason), Value.Of(content.Id),
+        Value.Of(job.Priority), Value.Of(job.OrderKey), ToEnd(job.UntilMs), Value.Null);
 
-    private static Value GetBody(Job job) => job.Body.Length == 0 ? Value.Null : Value.OfJson(job.Body);
-
-    private static Value GetEnd(Job job) => job.UntilMs is 0 or long.MaxValue ? Value.Null : Value.Of(job.UntilMs);
+    private static Value ToEnd(long untilMs) => untilMs is 0 or long.MaxValue ? Value.Null : Value.Of(untilMs);
 
     private static Value ToValue(long? number) => number is { } known ? Value.Of(known) : Value.Null;
 }

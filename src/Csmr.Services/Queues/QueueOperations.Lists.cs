@@ -54,7 +54,7 @@ internal static partial class QueueOperations
         Example = """{"jobs":[{"job":17,"body":1,"state":"ready","attempts":0}]}""",
     })
     {
-        Apply = OnQueue(static (_, queue, call, _) => Show(queue.Jobs, call.Limit(AnswerJobsMax), withState: true, isPaged: false)),
+        Apply = OnQueue(static (_, queue, call, _) => Show(queue, queue.Jobs, call.Limit(AnswerJobsMax), withState: true, isPaged: false)),
     };
 
     private static Operation<QueueMachine> Dead => new(new()
@@ -77,23 +77,24 @@ internal static partial class QueueOperations
         Example = """{"jobs":[{"job":17,"body":1,"attempts":5}],"reasons":["The mailbox is full."]}""",
     })
     {
-        Apply = OnQueue(static (_, queue, call, _) => Show(queue.Dead, call.Limit(AnswerJobsMax), withState: false, isPaged: false)),
+        Apply = OnQueue(static (_, queue, call, _) => Show(queue, queue.Dead, call.Limit(AnswerJobsMax), withState: false, isPaged: false)),
     };
 
-    private static Outcome Show(IEnumerable<Job> jobs, long? limit, bool withState, bool isPaged)
+    private static Outcome Show(JobQueue queue, IEnumerable<Job> jobs, long? limit, bool withState, bool isPaged)
     {
         var (list, reasons, most) = (new JsonBuilder().BeginList(), new JsonBuilder().BeginList(), limit ?? AnswerJobsMax);
         var (bytes, count, last, next) = (0, 0, 0L, Value.Null);
         foreach (var job in jobs)
         {
-            bytes += job.Body.Length;
-            if (count++ == most || (bytes > AnswerBytesMax && bytes > job.Body.Length))
+            var content = queue.GetContent(job);
+            bytes += content.Body.Length;
+            if (count++ == most || (bytes > AnswerBytesMax && bytes > content.Body.Length))
             {
                 next = Value.Of(last);
                 break;
             }
 
-            Write(list, job, withState, isPaged);
+            Write(list, job, content, withState, isPaged);
             reasons.Text(job.Reason ?? "");
             last = job.Number;
         }
@@ -102,9 +103,9 @@ internal static partial class QueueOperations
         return Outcome.Done(isPaged ? [.. fields, next] : fields);
     }
 
-    private static void Write(JsonBuilder list, Job job, bool withState, bool withDetails)
+    private static void Write(JsonBuilder list, Job job, JobContent content, bool withState, bool withDetails)
     {
-        list.BeginObject().Member("job").Number(job.Number).Member("body").Raw(job.Body);
+        list.BeginObject().Member("job").Number(job.Number).Member("body").Raw(content.Body);
         if (withState)
         {
             list.Member("state").Text(job.State);
@@ -113,7 +114,7 @@ internal static partial class QueueOperations
         list.Member("attempts").Number(job.Attempts);
         if (withDetails)
         {
-            list.Member("id").Value(Value.Of(job.Id)).Member("priority").Number(job.Priority)
+            list.Member("id").Value(Value.Of(content.Id)).Member("priority").Number(job.Priority)
                 .Member("orderKey").Value(Value.Of(job.OrderKey));
         }
 
@@ -171,17 +172,21 @@ internal static partial class QueueOperations
     {
         var (items, itemsMax) = (new JsonBuilder().BeginList(), call.Limit(QueuesMax) ?? QueuesDefault);
         var (count, next, isOnTime) = (0, (string?)null, machine.Version >= Replay.QueuesEndOnTime);
-        var queues = machine.State.QueuesWith(call.TextOrNull("prefix") ?? "", call.TextOrNull("after") ?? "");
-        foreach (var (name, queue) in queues.Where(pair => !isOnTime || !pair.Value.IsEmptyAt(at.TimeMs)))
+        var prefix = call.TextOrNull("prefix") ?? "";
+        var first = (call.TextOrNull("after") ?? "") + '\0';
+        var names = machine.State.ListNames(string.CompareOrdinal(prefix, first) < 0 ? first : prefix)
+            .TakeWhile(name => name.StartsWith(prefix, StringComparison.Ordinal));
+        foreach (var queue in names.Select(machine.Open).Where(queue => !isOnTime || !queue.IsEmptyAt(at.TimeMs)))
         {
             if (count == itemsMax)
             {
                 return Outcome.Done(items.EndList().ToValue(), Value.Of(next));
             }
 
-            var (jobs, dead) = isOnTime ? queue.CountAllAt(at.TimeMs, machine.Version) : (queue.Count, queue.DeadCount);
-            items.BeginObject().Member("queue").Text(name.Text).Member("jobs").Number(jobs).Member("dead").Number(dead).EndObject();
-            (count, next) = (count + 1, name.Text);
+            var (jobs, dead) = isOnTime ? queue.CountAllAt(at.TimeMs) : (queue.Count, queue.DeadCount);
+            items.BeginObject().Member("queue").Text(queue.Name).Member("jobs").Number(jobs).Member("dead").Number(dead).EndObject();
+            count++;
+            next = queue.Name;
         }
 
         return Outcome.Done(items.EndList().ToValue(), Value.Null);

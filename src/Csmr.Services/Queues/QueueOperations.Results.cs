@@ -36,7 +36,7 @@ internal static partial class QueueOperations
         {
             var number = call.Number("job");
             return queue.FindResult(number) is { } done && (machine.Version < Replay.QueuesEndOnTime || done.UntilMs > nowMs)
-                ? Outcome.Done(done.Body.Length == 0 ? Value.Null : Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
+                ? Outcome.Done(done.Value, Value.Of(JobResult.State), Value.Null)
                 : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
                 : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
         }),

@@ -7,6 +7,9 @@ namespace Csmr.Services.Queues;
 /// <content>The operations on several jobs of a queue.</content>
 internal static partial class QueueOperations
 {
+    /// <summary>Q2: from <see cref="Levels.StoresWork"/> on, one call makes at most so many dead jobs ready.</summary>
+    public const long RedrivenAtOnce = 100_000;
+
     private static Operation<QueueMachine>[] OnSeveralJobs => [TakeMany, CompleteMany, RedriveAll];
 
     private static Operation<QueueMachine> TakeMany => new(Take.Definition with
@@ -33,13 +36,14 @@ internal static partial class QueueOperations
             Job? last = null;
             for (var left = call.Limit(AnswerJobsMax); left > 0 && queue.FirstReady(nowMs) is { } job; left--)
             {
-                if (last is not null && list.Length + job.Body.Length > AnswerBytesMax)
+                var body = queue.GetContent(job).Body;
+                if (last is not null && list.Length + body.Length > AnswerBytesMax)
                 {
                     break;
                 }
 
                 last = machine.GiveOut(queue, job, seconds, nowMs);
-                list.BeginObject().Member("job").Number(last.Number).Member("body").Raw(last.Body)
+                list.BeginObject().Member("job").Number(last.Number).Member("body").Raw(body)
                     .Member("token").Number(last.Token).Member("attempt").Number(last.Attempts).EndObject();
             }
 
@@ -76,7 +80,7 @@ internal static partial class QueueOperations
             var done = new JsonBuilder().BeginList();
             foreach (var (number, token, result) in call.Items("jobs", ReadCompletion))
             {
-                done.Value(Value.Of(machine.Complete(queue, queue.Held(number, token), result, call["ttlSeconds"], nowMs)));
+                done.Value(Value.Of(machine.Complete(queue, queue.Held(number, token, nowMs), result, call["ttlSeconds"], nowMs)));
             }
 
             return Outcome.Done(done.EndList().ToValue());
@@ -111,14 +115,18 @@ internal static partial class QueueOperations
 
     private static Outcome RedriveSome(QueueMachine machine, JobQueue queue, long limit, long nowMs)
     {
+        queue.EndAllLeases(nowMs);
         var count = 0;
-        while (count < limit && machine.Redrive(queue, queue.Dead.FirstOrDefault(), nowMs))
+        var countMax = Math.Min(limit, GetRedrivenMax(machine));
+        while (count < countMax && machine.Redrive(queue, queue.Dead.FirstOrDefault(), nowMs))
         {
             count++;
         }
 
         return Outcome.Done(Value.Of(count), Value.Of(queue.DeadCount == 0));
     }
+
+    private static long GetRedrivenMax(QueueMachine machine) => machine.Version >= Levels.StoresWork ? RedrivenAtOnce : long.MaxValue;
 
     private static FieldDefinition JobToken => new("token", ValueType.Long, "The fencing token of the attempt.") { IsStamp = true };
 }

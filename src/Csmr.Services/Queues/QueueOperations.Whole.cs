@@ -13,7 +13,7 @@ internal static partial class QueueOperations
     })
     {
         Apply = OnQueue(static (_, queue, call, _) =>
-            Show(queue.JobsAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: true, isPaged: true)),
+            Show(queue, queue.JobsAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: true, isPaged: true)),
     };
 
     private static Operation<QueueMachine> PagedDead => new(ThirdVersion.Of(Dead.Definition) with
@@ -29,7 +29,7 @@ internal static partial class QueueOperations
     })
     {
         Apply = OnQueue(static (_, queue, call, _) =>
-            Show(queue.DeadAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: false, isPaged: true)),
+            Show(queue, queue.DeadAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: false, isPaged: true)),
     };
 
     private static Operation<QueueMachine> WholeRedrive => new(ThirdVersion.Of(RedriveAll.Definition) with
@@ -42,7 +42,10 @@ internal static partial class QueueOperations
                 { IsOptional = true, Minimum = 1 }.AsGuard(),
         ],
         Fields = [RedriveAll.Definition.Fields[0], RedriveAll.Definition.Fields[1] with { Summary = "Whether no dead job is left." }],
-        Refusals = [new RefusalDefinition(Full, "The queue has no room for all dead jobs, and no limit is given. No job was made ready.")],
+        Refusals =
+        [
+            new RefusalDefinition(Full, "The queue or one call has no room for all dead jobs, and no limit is given. None was made ready."),
+        ],
     })
     {
         Apply = OnQueue(
@@ -50,12 +53,25 @@ internal static partial class QueueOperations
             RefuseRedrive),
     };
 
-    private static Outcome? RefuseRedrive(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
-        call["limit"].IsNull && queue.CountAllAt(nowMs, machine.Version) is (var alive, > 0 and var dead)
-            && alive + dead > queue.Settings.JobsMax
-            ? Outcome.Refused(Full, $"The queue has room for {Math.Max(queue.Settings.JobsMax - alive, 0)} of its {dead} dead jobs. "
-                + "Give limit to make a part of them ready.")
+    private static Outcome? RefuseRedrive(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
+    {
+        if (!call["limit"].IsNull)
+        {
+            return null;
+        }
+
+        const string Advice = "Give limit to make a part of them ready.";
+        var (alive, dead) = queue.CountAllAt(nowMs, isWhole: true);
+        var room = Math.Max(queue.Settings.JobsMax - alive, 0);
+        if (dead > room)
+        {
+            return Outcome.Refused(Full, $"The queue has room for {room} of its {dead} dead jobs. {Advice}");
+        }
+
+        return dead > GetRedrivenMax(machine)
+            ? Outcome.Refused(Full, $"One call has room for {RedrivenAtOnce} of the {dead} dead jobs. {Advice}")
             : null;
+    }
 
     private static Operation<QueueMachine> FinalResult => new(ThirdVersion.Of(ResultOf.Definition) with
     {

@@ -24,6 +24,7 @@ internal static partial class QueueOperations
     public static MachineDefinition Machine { get; } = Table.Define(
         "queue",
         "Job queues with leases, fencing tokens, limited attempts and dead jobs.",
+        Levels.StoresWork,
         [.. QueueSettings.Definitions]);
 
     private static Operation<QueueMachine> Enqueue => new(new()
@@ -80,7 +81,7 @@ internal static partial class QueueOperations
             return Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {settings.BodyBytesMax} are allowed.");
         }
 
-        var (alive, dead) = queue.CountAllAt(nowMs, machine.Version);
+        var (alive, dead) = queue.CountAllAt(nowMs);
         if (alive >= settings.JobsMax)
         {
             return Outcome.Refused(Full, $"The queue has {settings.JobsMax} jobs, as many as are allowed.");
@@ -97,25 +98,18 @@ internal static partial class QueueOperations
         var id = call.TextOrNull("id");
         if (id is not null && queue.FindById(id) is { } present)
         {
-            var state = queue.FindDead(present.Number) is null ? present.State : "dead";
-            return Outcome.Done(Value.Of(present.Number), Value.Of(false), Value.Of(state));
-        }
-
-        if (queue.IsEmpty)
-        {
-            machine.State.Add(call.Text("queue"), queue);
+            return Outcome.Done(Value.Of(present.Number), Value.Of(false), Value.Of(present.State));
         }
 
         var untilMs = machine.Delay(call["delaySeconds"], nowMs);
-        var job = new Job(machine.State.NextNumber(), call["body"].AsJson(), id)
+        var job = new Job(machine.State.DrawNumber())
         {
             UntilMs = untilMs,
             SinceMs = machine.Since(Math.Max(untilMs, nowMs)),
             Priority = call.NumberOrNull("priority") ?? 0,
             OrderKey = call.TextOrNull("orderKey"),
-            Trace = machine.Version >= Replay.KeepsTraces ? at.Trace : null,
         };
-        queue.Add(job);
+        queue.Add(job, new JobContent(id, machine.Version >= Replay.KeepsTraces ? at.Trace : null, call["body"].AsJson()));
         return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));
     }
 
@@ -147,8 +141,8 @@ internal static partial class QueueOperations
             }
 
             job = machine.GiveOut(queue, job, call["leaseSeconds"], nowMs);
-            return Outcome.Done(
-                Value.Of(job.Number), Value.OfJson(job.Body), Value.Of(job.Token), Value.Of(job.Attempts), Value.Of(job.UntilMs));
+            var body = Value.OfJson(queue.GetContent(job).Body);
+            return Outcome.Done(Value.Of(job.Number), body, Value.Of(job.Token), Value.Of(job.Attempts), Value.Of(job.UntilMs));
         }),
     };
 
@@ -165,7 +159,7 @@ internal static partial class QueueOperations
         Example = """{"ok":true,"expiresAtMs":1767225600000}""",
     })
     {
-        Apply = OnQueue(static (machine, queue, call, nowMs) => FindHeld(queue, call) is { } job
+        Apply = OnQueue(static (machine, queue, call, nowMs) => FindHeld(queue, call, nowMs) is { } job
             ? Outcome.Done(Value.Of(true), Value.Of(machine.Lease(queue, job, job.Token, call["leaseSeconds"], nowMs).UntilMs))
             : Outcome.Done(Value.Of(false), Value.Null)),
     };
@@ -183,7 +177,7 @@ internal static partial class QueueOperations
     })
     {
         Apply = OnQueue(static (machine, queue, call, nowMs) =>
-            Outcome.Done(Value.Of(machine.Complete(queue, FindHeld(queue, call), call["value"], call["ttlSeconds"], nowMs)))),
+            Outcome.Done(Value.Of(machine.Complete(queue, FindHeld(queue, call, nowMs), call["value"], call["ttlSeconds"], nowMs)))),
     };
 
     private static Operation<QueueMachine> Abandon => new(new()
@@ -213,14 +207,15 @@ internal static partial class QueueOperations
     {
         Apply = OnQueue(static (machine, queue, call, nowMs) =>
         {
-            var (job, untilMs) = (FindHeld(queue, call), machine.Delay(call["delaySeconds"], nowMs));
+            var job = FindHeld(queue, call, nowMs);
+            var untilMs = machine.Delay(call["delaySeconds"], nowMs);
             if (job is not null && call["countAttempt"] == Value.Of(false))
             {
                 queue.Return(job, untilMs);
                 return Outcome.Done(Value.Of(true), Value.Of(false));
             }
 
-            var reason = call.TextOrNull("reason") ?? (machine.State.KeepsMore ? "The worker gave the job back." : null);
+            var reason = call.TextOrNull("reason") ?? (machine.KeepsMore ? "The worker gave the job back." : null);
             return Outcome.Done(Value.Of(job is not null), Value.Of(job is not null && queue.GiveBack(job, untilMs, reason)));
         }),
     };
@@ -262,7 +257,7 @@ internal static partial class QueueOperations
             var job = queue.FindDead(call.Number("job"));
             if (job is not null)
             {
-                queue.Forget(job);
+                queue.Remove(job);
             }
 
             return Outcome.Done(Value.Of(job is not null));
@@ -282,7 +277,10 @@ internal static partial class QueueOperations
     })
     {
         Apply = static (machine, call, _) =>
-            Outcome.Done(Value.Of(machine.State.Look(call.Text("queue"))?.Find(call.Number("job"))?.Trace)),
+        {
+            var queue = machine.Open(call.Text("queue"));
+            return Outcome.Done(Value.Of(queue.Find(call.Number("job")) is { } job ? queue.GetContent(job).Trace : null));
+        },
     };
 
     public static ParameterDefinition Queue => ParameterDefinition.Key("queue", "The queue's name.") with { Example = "\"mail\"" };
@@ -307,7 +305,8 @@ internal static partial class QueueOperations
     private static FieldDefinition ExpiresAtMs(string whenNull) =>
         new("expiresAtMs", ValueType.Long, $"The end of the lease, in milliseconds since 1970-01-01 UTC; {whenNull}.", IsNullable: true);
 
-    private static Job? FindHeld(JobQueue queue, Invocation call) => queue.Held(call.Number("job"), call.Number("token"));
+    private static Job? FindHeld(JobQueue queue, Invocation call, long nowMs) =>
+        queue.Held(call.Number("job"), call.Number("token"), nowMs);
 
     /// <summary>Settles the ended leases and delays of a queue, and changes it. A refusal comes first, and changes nothing.</summary>
     public static Func<QueueMachine, Invocation, ApplyContext, Outcome> OnQueue(
@@ -320,18 +319,17 @@ internal static partial class QueueOperations
         Func<QueueMachine, JobQueue, Invocation, long, Outcome?>? refuse) =>
         (machine, call, at) =>
         {
-            var name = call.Text("queue");
-            var queue = machine.FindQueue(name);
+            var queue = machine.Open(call.Text("queue"));
             if (refuse?.Invoke(machine, queue, call, at.TimeMs) is { } refusal)
             {
                 return refusal;
             }
 
-            queue.Settle(at.TimeMs, machine.State.KeepsMore ? "The lease of the last attempt ended." : null);
-            queue.DropDead(machine.Version);
+            queue.Settle(at.TimeMs, machine.KeepsMore ? JobQueue.LeaseEnded : null);
+            queue.DropDead();
             var outcome = change(machine, queue, call, at);
-            queue.DropDead(machine.Version);
-            machine.State.EndChange(name, queue);
+            queue.DropDead();
+            queue.EndChange();
             return outcome;
         };
 }

@@ -1,154 +1,244 @@
 using Csmr.Machines;
+using Csmr.Machines.RowMachines;
 
 namespace Csmr.Services.Queues;
 
-/// <summary>All queues, and the last number that was assigned to a job or as a token.</summary>
-/// <param name="lastNumber">The last number. It never decreases, so that no number is assigned twice.</param>
-/// <param name="keepsMore">See <see cref="KeepsMore"/>.</param>
-internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
+/// <summary>
+/// The rows of all queues (<see cref="QueueRow"/>), their index (<see cref="QueueList"/>), and the last number of a job or a token. A
+/// <see cref="JobQueue"/> reads and changes the rows of one queue.
+/// </summary>
+internal sealed class QueueState : RowState
 {
-    // The lists of a queue without jobs.
-    private const int QueueBytes = 3000;
+    /// <summary>The first byte of the header. Older snapshots begin with a smaller one.</summary>
+    public const byte Format = 4;
 
-    private OrderedMap<OrdinalKey, JobQueue> _queues = new();
-    private OrderedMap<(long AtMs, OrdinalKey Queue), bool> _resultEnds = new();
+    /// <summary>The earliest <see cref="QueueHead.FirstEndMs"/> of all queues.</summary>
+    public long FirstEndMs => Index.FindFirst(QueueKeys.Ends).Number;
 
-    // Queues with this owner belong only to this state and are changed in place.
-    private object _owner = new();
+    /// <summary>Lists the queues for which the leader has work.</summary>
+    public IEnumerable<string> ListDue(long nowMs) =>
+        Index.ListUntil(QueueKeys.Ends, nowMs).Select(static entry => entry.Text());
 
-    /// <summary>Whether the state stores the length of leases and the number of deleted dead jobs (<see cref="Replay.QueuesCountDropped"/>).</summary>
-    public bool KeepsMore { get; private set; } = keepsMore;
-
-    public long LastNumber { get; private set; } = lastNumber;
-
-    /// <summary>The number of non-empty queues.</summary>
-    public int Count => _queues.Count;
-
-    /// <summary>About the memory of all queues.</summary>
-    public long Bytes { get; private set; }
-
-    /// <summary>The non-empty queues, sorted by name.</summary>
-    public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> Queues => _queues.All();
-
-    /// <summary>The earliest <see cref="JobQueue.FirstEndMs"/> of all queues.</summary>
-    public long FirstEndMs => _resultEnds.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
-
-    /// <summary>Returns the queues with results or counted takes whose time is over.</summary>
-    public IEnumerable<string> FindExpiredResults(long nowMs) => _resultEnds.All().TakeWhile(pair => pair.Key.AtMs <= nowMs).Select(static pair => pair.Key.Queue.Text);
-
-    /// <summary>Returns the non-empty queues from a name on.</summary>
-    public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> QueuesFrom(string name) => _queues.From(name);
-
-    /// <summary>Returns the non-empty queues whose names begin with a prefix and come after a name.</summary>
-    public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> QueuesWith(string prefix, string after) =>
-        _queues.From(string.CompareOrdinal(prefix, after) < 0 ? after : prefix)
-            .SkipWhile(pair => string.Equals(pair.Key.Text, after, StringComparison.Ordinal))
-            .TakeWhile(pair => pair.Key.Text.StartsWith(prefix, StringComparison.Ordinal));
-
-    /// <summary>Changes the machine's version.</summary>
-    public void Raise(int version)
+    /// <summary>Lists the names of the queues that are not empty, from one on.</summary>
+    public IEnumerable<string> ListNames(string first = "")
     {
-        if (KeepsMore || version < Replay.QueuesCountDropped)
+        string? last = null;
+        foreach (var (others, _) in Index.List([(byte)QueueList.Counts], QueueKeys.Of(first).List(QueueList.Counts)))
         {
-            return;
-        }
-
-        KeepsMore = true;
-
-        // The old snapshot format did not contain these numbers, so replicas may have different ones.
-        foreach (var (name, _) in _queues.All().Where(static pair => pair.Value.Dropped > 0).ToArray())
-        {
-            Find(name.Text)!.Dropped = 0;
-        }
-    }
-
-    public long NextNumber() => ++LastNumber;
-
-    /// <summary>Raises the last number to a given one, unless it is already higher.</summary>
-    public void RaiseNumber(long lastNumber) => LastNumber = Math.Max(LastNumber, lastNumber);
-
-    /// <summary>Copies the state in constant time. A shared queue is copied before its first change, and its jobs one by one.</summary>
-    public QueueState Copy()
-    {
-        _owner = new object();
-        return new QueueState(LastNumber, KeepsMore) { _queues = _queues.Copy(), _resultEnds = _resultEnds.Copy(), Bytes = Bytes };
-    }
-
-    /// <summary>Returns a queue for reading it; null if it is empty.</summary>
-    public JobQueue? Look(string name) => _queues.TryGet(name, out var queue) ? queue : null;
-
-    /// <summary>Returns a queue for changing it; null if it is empty.</summary>
-    public JobQueue? Find(string name)
-    {
-        if (!_queues.TryGet(name, out var queue))
-        {
-            return null;
-        }
-
-        if (!ReferenceEquals(queue.Owner, _owner))
-        {
-            queue = queue.Copy();
-            Add(name, queue);
-        }
-
-        return queue;
-    }
-
-    public void Add(string name, JobQueue queue)
-    {
-        queue.Owner = _owner;
-        Bytes -= _queues.Set(name, queue, out var former) ? former.NotedBytes : 0;
-        queue.NotedBytes = Measure(name, queue);
-        Bytes += queue.NotedBytes;
-    }
-
-    public void Remove(string name)
-    {
-        if (_queues.Remove(name, out var queue))
-        {
-            _resultEnds.Remove((queue.NotedEndMs, name));
-            Bytes -= queue.NotedBytes;
-        }
-    }
-
-    /// <summary>Ends a change of a queue: removes the queue if it is empty, and notes its <see cref="JobQueue.FirstEndMs"/>.</summary>
-    public void EndChange(string name, JobQueue queue)
-    {
-        if (queue.IsEmpty)
-        {
-            Remove(name);
-            return;
-        }
-
-        queue.Dropped = queue.HasNoJobs ? 0 : queue.Dropped;
-        Bytes += Measure(name, queue) - queue.NotedBytes;
-        queue.NotedBytes = Measure(name, queue);
-        if (queue.NotedEndMs != queue.FirstEndMs)
-        {
-            _resultEnds.Remove((queue.NotedEndMs, name));
-            queue.NotedEndMs = queue.FirstEndMs;
-            if (queue.NotedEndMs < long.MaxValue)
+            var name = others.Text();
+            if (name != last)
             {
-                _resultEnds.Set((queue.NotedEndMs, name), true);
+                yield return last = name;
             }
         }
     }
 
-    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
-    public void CheckIndexes()
+    /// <summary>Returns a reader for the value of a row; false if there is no such row.</summary>
+    public bool TryRead(byte[] key, out WireReader reader)
     {
-        var ends = Queues.Select(static pair => (AtMs: pair.Value.FirstEndMs, pair.Key)).Where(static end => end.AtMs < long.MaxValue);
-        Invariant.Require(_resultEnds.HasExactly(ends), "the first end of each queue is noted");
-        Invariant.Require(Bytes == Queues.Sum(static pair => Measure(pair.Key.Text, pair.Value)), "the memory is counted");
-        foreach (var (_, queue) in Queues)
+        var isThere = TryGet(key, out var row);
+        reader = new WireReader(row.Value);
+        return isThere;
+    }
+
+    /// <summary>Writes a row; null removes it.</summary>
+    public void Write(byte[] key, byte[]? value) => Set(key, value);
+
+    /// <summary>Lists the numbers and values of the rows of one kind, after a number. No row may change meanwhile.</summary>
+    public IEnumerable<(long Number, ReadOnlyMemory<byte> Value)> ListRows(QueueKeys keys, QueueRow kind, long after) =>
+        List(keys.Rows(kind), [.. keys.Row(kind, after), 0]).Select(static row => (ReadNumber(row.Key), row.Value));
+
+    /// <summary>Removes the first jobs or results after a number from one side of a part, and returns their numbers.</summary>
+    public List<long> RemoveRows(QueueKeys side, QueueParts part, long after, int countMax)
+    {
+        var kind = part switch { QueueParts.Alive => QueueRow.Alive, QueueParts.Dead => QueueRow.Dead, _ => QueueRow.Result };
+        var rows = ListRows(side, kind, after).Take(countMax)
+            .Select(row => (row.Number, OrderKey: kind == QueueRow.Alive ? Job.Unpack(row.Number, row.Value).OrderKey : null)).ToList();
+        foreach (var (number, orderKey) in rows)
         {
-            var jobs = queue.Jobs.Concat(queue.Dead).Concat(queue.Results);
-            Invariant.Require(!queue.IsEmpty, "no empty queue is stored");
-            Invariant.Require(queue.NotedEndMs == queue.FirstEndMs, "a queue knows under which end it is noted");
-            Invariant.Require(jobs.All(job => Math.Max(job.Number, job.Token) <= LastNumber), "the next number is new");
-            queue.CheckIndexes();
+            Set(side.Row(kind, number), null);
+            if (kind != QueueRow.Result)
+            {
+                Set(side.Row(QueueRow.Content, number), null);
+            }
+
+            if (orderKey is not null)
+            {
+                Set(side.Turn(orderKey), null);
+            }
+        }
+
+        return rows.ConvertAll(static row => row.Number);
+    }
+
+    /// <summary>Counts the rows of a queue. Only tests call it.</summary>
+    public int CountRows(QueueKeys keys) => List(keys.Owner.ToArray()).Count();
+
+    /// <summary>Finds the highest number among the rows of one kind; 0 if there are none.</summary>
+    public long FindLastNumber(QueueKeys keys, QueueRow kind) => FindLastKey(keys.Rows(kind)) is { } key ? ReadNumber(key) : 0;
+
+    public override void CheckIndexes()
+    {
+        base.CheckIndexes();
+        var rows = ListNames().ToList().Sum(name => new QueueCheck(new JobQueue(this, name, QueueSettings.None), this).CheckRows());
+        Invariant.Require(rows == List([]).Count(), "each row belongs to a queue that is not empty");
+    }
+
+    // What snapshots did not have may differ between replicas. So it begins anew at the level that stores it.
+    protected override void OnRaised(int former)
+    {
+        if (former < Replay.QueuesCountDropped && Level >= Replay.QueuesCountDropped)
+        {
+            ChangeEachQueue(static queue => queue.Dropped = 0);
+        }
+
+        if (former < Levels.StoresWork && Level >= Levels.StoresWork)
+        {
+            ChangeEachQueue(static queue => queue.ReplaceDead([.. queue.Dead]));
         }
     }
 
-    private static long Measure(string name, JobQueue queue) => QueueBytes + TextBytes.Of(name) + queue.Bytes;
+    protected override string DescribeSecondRow(string owner) => $"queue '{owner}' has a row twice";
+
+    protected override void WriteHeader(WireWriter writer) => writer.Raw(StateItems.Counter(Format, LastNumber));
+
+    protected override void TakeHeader(ref WireReader reader)
+    {
+        SnapshotFormat.Require(ref reader, Format);
+        RaiseNumber(reader.Number());
+    }
+
+    protected override void WritePlace(SortKeyReader place, WireWriter writer)
+    {
+        var first = place.Byte();
+        var kind = QueueKeys.GetKind(first);
+        writer.Byte(first);
+        if (kind == QueueRow.Turn)
+        {
+            writer.String(place.Text());
+        }
+        else if (kind != QueueRow.Head)
+        {
+            writer.VarUInt((ulong)place.Number());
+        }
+    }
+
+    protected override byte[] ReadKey(string owner, ref WireReader reader)
+    {
+        var first = reader.Byte();
+        var keys = QueueKeys.Of(owner).OnSideOf(first);
+        return QueueKeys.GetKind(first) switch
+        {
+            QueueRow.Head => keys.Rows(QueueRow.Head),
+            QueueRow.Turn => keys.Turn(reader.String()),
+            >= QueueRow.Alive and <= QueueRow.Content and var kind when reader.Number() is > 0 and var number && number <= LastNumber =>
+                keys.Row(kind, number),
+            _ => throw new WireFormatException("a row of a queue has a wrong place"),
+        };
+    }
+
+    protected override byte[] ReadValue(byte[] key, ref WireReader reader)
+    {
+        var place = new SortKeyReader(key);
+        place.PackedText();
+        return QueueKeys.GetKind(place.Byte()) switch
+        {
+            QueueRow.Head => QueueHead.Read(ref reader).Pack(),
+            QueueRow.Turn => OrderTurn.Read(ref reader).Pack(),
+            QueueRow.Content => JobContent.Read(ref reader).Pack(),
+            QueueRow.Result => JobResult.Read(place.Number(), ref reader).Pack(),
+            var kind => Check(Job.Read(place.Number(), ref reader), isDead: kind == QueueRow.Dead).Pack(),
+        };
+    }
+
+    /// <summary>Returns a job that was read, or throws if no queue can have it.</summary>
+    public Job Check(Job job, bool isDead)
+    {
+        SnapshotFormat.Require(job.Token <= LastNumber && (job.Token == 0 || job.UntilMs > 0), "a job is held without an end");
+        SnapshotFormat.Require(job.LeaseSeconds == 0 || job.Token > 0, "a job that nobody has is leased");
+        SnapshotFormat.Require(isDead ? job is { Token: 0, UntilMs: 0, Death: > 0 } : job.Death == 0, "a dead job is held");
+        return job;
+    }
+
+    protected override void AddEntries(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, List<IndexEntry> entries)
+    {
+        var place = new SortKeyReader(key);
+        var owner = place.PackedText();
+        var first = place.Byte();
+        var keys = new QueueKeys(owner, QueueParts.None).OnSideOf(first);
+        var reader = new WireReader(value);
+        switch (QueueKeys.GetKind(first))
+        {
+            case QueueRow.Head:
+                AddEntries(keys, QueueHead.Read(ref reader), entries);
+                break;
+            case QueueRow.Alive:
+                AddEntries(keys, Job.Read(place.Number(), ref reader), entries);
+                break;
+            case QueueRow.Dead when Job.Read(place.Number(), ref reader) is var dead:
+                entries.Add(ToCount(keys, QueueCount.Dead));
+                entries.Add(keys.InLine(QueueList.Deaths, dead.Death, dead.Number));
+                break;
+            case QueueRow.Result when Job.Read(place.Number(), ref reader) is var done:
+                entries.Add(ToCount(keys, QueueCount.Results));
+                entries.Add(keys.InLine(QueueList.ResultEnds, done.UntilMs, done.Number));
+                break;
+            case QueueRow.Content when SnapshotFormat.TextOrNull(ref reader) is { } id:
+                entries.Add(new IndexEntry(keys.Id(id)) { Summand = place.Number() });
+                break;
+            case QueueRow.Turn when OrderTurn.Read(ref reader) is { IsOffered: true } turn:
+                entries.Add(keys.InLine(QueueList.Offered, ~turn.Priority, turn.Oldest));
+                break;
+        }
+    }
+
+    private static void AddEntries(QueueKeys keys, QueueHead head, List<IndexEntry> entries)
+    {
+        if (head.Limits is not null)
+        {
+            entries.Add(ToCount(keys, QueueCount.Limits));
+        }
+
+        if (head.FirstEndMs < long.MaxValue)
+        {
+            entries.Add(IndexEntry.InLine(QueueKeys.Ends, head.FirstEndMs, keys.Owner));
+        }
+    }
+
+    private static void AddEntries(QueueKeys keys, Job alive, List<IndexEntry> entries)
+    {
+        entries.Add(ToCount(keys, QueueCount.Alive));
+        if (alive.SinceMs > 0)
+        {
+            entries.Add(keys.InLine(QueueList.Ages, alive.SinceMs, alive.Number));
+        }
+
+        if (alive.OrderKey is { } orderKey)
+        {
+            entries.Add(new IndexEntry(keys.Ordered(orderKey).Number(alive.Number).Finish()));
+        }
+
+        if (alive.UntilMs != 0)
+        {
+            entries.Add(ToCount(keys, alive.Token > 0 ? QueueCount.Taken : QueueCount.Delayed));
+            entries.Add(keys.InLine(alive.Token > 0 ? QueueList.Leases : QueueList.Delays, alive.UntilMs, alive.Number));
+        }
+        else if (alive.OrderKey is null)
+        {
+            entries.Add(keys.InLine(QueueList.Offered, ~alive.Priority, alive.Number));
+        }
+    }
+
+    private static IndexEntry ToCount(QueueKeys keys, QueueCount count) => new(keys.Count(count)) { Summand = 1 };
+
+    private static long ReadNumber(ReadOnlyMemory<byte> key) => new SortKeyReader(key[^sizeof(long)..]).Number();
+
+    private void ChangeEachQueue(Action<JobQueue> change)
+    {
+        foreach (var queue in ListNames().ToList().Select(name => new JobQueue(this, name, QueueSettings.None)))
+        {
+            change(queue);
+            queue.EndChange();
+        }
+    }
 }

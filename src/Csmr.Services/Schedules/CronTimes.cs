@@ -4,7 +4,7 @@ namespace Csmr.Services.Schedules;
 
 /// <summary>
 /// Computes times from cron expressions. The results depend on this server's time zone data and on the library's version. So gateways and leaders use this class, and
-/// <see cref="ScheduleMachine.Apply"/> never does.
+/// <see cref="IStateMachine.Apply"/> never does.
 /// </summary>
 internal static class CronTimes
 {

@@ -1,77 +1,20 @@
-using System.Buffers;
-
 namespace Csmr.Services.Schedules;
 
-/// <summary>The snapshot of schedules: format, last token, number of schedules, then queue, name and members of each, sorted by queue and name.</summary>
+/// <summary>The value of a schedule's row.</summary>
 internal static class ScheduleCodec
 {
-    private const byte Format = 1;
-
     // They share a byte with the rule for missed times.
     private const int PausedFlag = 64, ExtraFlag = 128;
 
-    public static void Write(ScheduleState state, IBufferWriter<byte> output)
+    public static Schedule Unpack(ReadOnlyMemory<byte> value)
     {
-        var writer = new WireWriter();
-        writer.Raw(StateItems.Counter(Format, state.LastToken));
-        writer.VarUInt((ulong)state.Count);
-        foreach (var (queue, name, schedule) in state.From(""))
-        {
-            writer.String(queue);
-            writer.String(name);
-            WriteSchedule(schedule, writer);
-            SnapshotFormat.FlushPiece(writer, output);
-        }
-
-        writer.MoveTo(output);
+        var reader = new WireReader(value);
+        return Read(ref reader);
     }
 
-    /// <summary>Reads a snapshot.</summary>
-    /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static ScheduleState Read(ref WireReader reader, int machineVersion)
+    public static byte[] Pack(Schedule schedule)
     {
-        var state = new ScheduleState();
-        state.Raise(machineVersion);
-        SnapshotFormat.Require(ref reader, Format);
-        state.RaiseToken(SnapshotFormat.NotNegative(ref reader));
-        for (var left = reader.Count(14); left > 0; left--)
-        {
-            Add(reader.String(), ref reader, state);
-        }
-
-        reader.End();
-        return state;
-    }
-
-    /// <summary>Returns the items: the last token, then each schedule under its queue's name, for a range of queues.</summary>
-    public static IEnumerable<StateItem> Items(ScheduleState state, string from = "", string? to = null)
-    {
-        yield return new StateItem(null, StateItems.Counter(Format, state.LastToken));
-        var writer = new WireWriter();
-        foreach (var (queue, name, schedule) in state.From(from).TakeWhile(entry => StateItems.IsBefore(entry.Queue, to)))
-        {
-            writer.Clear();
-            writer.String(name);
-            WriteSchedule(schedule, writer);
-            yield return new StateItem(queue, writer.ToArray());
-        }
-    }
-
-    public static void Take(StateItem item, ScheduleState state)
-    {
-        if (item.Key is null)
-        {
-            state.RaiseToken(StateItems.ReadCounter(Format, item.Body));
-            return;
-        }
-
-        var reader = new WireReader(item.Body);
-        Add(item.Key, ref reader, state);
-        reader.End();
-    }
-
-    public static void WriteSchedule(Schedule schedule, WireWriter writer)
-    {
+        var writer = WireWriter.Begin();
         writer.String(schedule.Cron);
         writer.String(schedule.Zone);
         writer.Value(schedule.Body);
@@ -87,9 +30,10 @@ internal static class ScheduleCodec
         }
 
         writer.String(schedule.Problem ?? "");
+        return writer.Finish();
     }
 
-    public static Schedule ReadSchedule(ref WireReader reader)
+    public static Schedule Read(ref WireReader reader)
     {
         var (cron, zone, body, flags) = (reader.String(), reader.String(), reader.Value(), reader.Byte());
         var extraMs = (flags & ExtraFlag) != 0 ? SnapshotFormat.Positive(ref reader) : 0;
@@ -105,13 +49,5 @@ internal static class ScheduleCodec
             LeaseSeconds = reader.Number(),
             Problem = reader.String() is { Length: > 0 } problem ? problem : null,
         };
-    }
-
-    private static void Add(string queue, ref WireReader reader, ScheduleState state)
-    {
-        var (name, schedule) = (reader.String(), ReadSchedule(ref reader));
-        SnapshotFormat.Require(state.Find(queue, name) is null, "a schedule is there twice");
-        SnapshotFormat.Require(schedule is { Missed: <= MissedRuns.All, Body.Kind: ValueKind.Null or ValueKind.Json } && schedule.Token <= state.LastToken, "a schedule has a wrong member");
-        state.Set(queue, name, schedule);
     }
 }

@@ -1,5 +1,6 @@
-using System.Buffers;
 using Csmr.Machines;
+using Csmr.Machines.RowMachines;
+using Csmr.Services.OlderForms;
 
 namespace Csmr.Services.Schedules;
 
@@ -14,15 +15,10 @@ public sealed class ScheduleMachineType : IStateMachineType
 }
 
 /// <summary>The leader computes the time of each run in <see cref="FindDue"/>. Replicas only store it, because their time zone data may differ.</summary>
-internal sealed class ScheduleMachine
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine, ISizedStateMachine,
-        INumberingStateMachine
+internal sealed class ScheduleMachine()
+    : RowMachine<ScheduleState>(MachineDefinition.FirstVersion), ITimedStateMachine, IMeasuredStateMachine, INumberingStateMachine
 {
-    public ScheduleState State { get; private set; } = new();
-
-    public long DataBytes => State.Bytes;
-
-    public int Version { get; private set; } = MachineDefinition.FirstVersion;
+    public int Version => State.Level;
 
     public bool HasSchedules => true;
 
@@ -38,79 +34,40 @@ internal sealed class ScheduleMachine
         }
     }
 
-    public IEnumerable<QueueFigures> CaptureFigures(long nowMs)
+    public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => CopyState().ListFigures(nowMs);
+
+    public override Footprint FootprintOf(Invocation invocation) => ScheduleOperations.Table.FootprintOf(invocation);
+
+    public void SkipNumbers(long last) => State.RaiseNumber(last);
+
+    public override void Take(StateItem item)
     {
-        var state = State.Copy();
-        return state.QueuesFrom("").Select(queue => new QueueFigures(
-            state.In(queue).Count(),
-            state.In(queue).Count(static schedule => schedule.Problem is not null),
-            state.In(queue).Max(schedule => schedule.GetLateMs(nowMs))));
-    }
-
-    public Outcome Apply(Invocation invocation, in ApplyContext context) => ScheduleOperations.Table.Apply(this, invocation, context);
-
-    public Footprint FootprintOf(Invocation invocation) => ScheduleOperations.Table.FootprintOf(invocation);
-
-    public void Snapshot(IBufferWriter<byte> output) => ScheduleCodec.Write(State, output);
-
-    public IStateView Capture() => new StateView<ScheduleState>(State.Copy(), ScheduleCodec.Write);
-
-    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
-
-    public void Restore(ref WireReader reader) => State = ScheduleCodec.Read(ref reader, Version);
-
-    public void Raise(int version)
-    {
-        Version = version;
-        State.Raise(version);
-    }
-
-    public IEnumerable<StateItem> CaptureItems() => ScheduleCodec.Items(State.Copy());
-
-    public void Take(StateItem item) => ScheduleCodec.Take(item, State);
-
-    public IEnumerable<StateItem> ItemsIn(string from, string? to) => ScheduleCodec.Items(State, from, to);
-
-    public void Forget(string key)
-    {
-        foreach (var (_, name, _) in State.From(key).TakeWhile(entry => entry.Queue == key).ToArray())
+        // A header that is refused must raise no token.
+        if (item.Key is null)
         {
-            State.Set(key, name, null);
+            State.RaiseNumber(StateItems.ReadCounter(ScheduleState.Format, item.Body));
+        }
+        else
+        {
+            base.Take(item);
         }
     }
 
-    public void SkipNumbers(long last) => State.RaiseToken(last);
-
-    public void Succeed(IStateMachine former) => State.RaiseToken(((ScheduleMachine)former).State.LastToken);
-
-    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context) =>
-        ScheduleOperations.Table.Find(invocation).Save is { } save
-            ? save(this, invocation, context)
-            : SaveSchedule(invocation.Text("queue"), invocation.Text("name"));
-
-    public void PutBack(ReadOnlyMemory<byte> saved)
+    public override void PutBack(ReadOnlyMemory<byte> saved)
     {
-        if (!saved.IsEmpty)
+        if (IsOlderImage(saved))
         {
-            var reader = new WireReader(saved);
-            State.Set(reader.String(), reader.String(), reader.Remaining > 0 ? ScheduleCodec.ReadSchedule(ref reader) : null);
+            ScheduleImage.PutBack(saved, State);
+        }
+        else
+        {
+            base.PutBack(saved);
         }
     }
 
-    /// <summary>An update changes one schedule at most: the bytes are its queue and name, and the schedule if it exists.</summary>
-    public byte[] SaveSchedule(string queue, string? name)
-    {
-        var writer = new WireWriter();
-        if (name is not null)
-        {
-            writer.String(queue);
-            writer.String(name);
-            if (State.Find(queue, name) is { } schedule)
-            {
-                ScheduleCodec.WriteSchedule(schedule, writer);
-            }
-        }
+    protected override OlderImageWriter? BeginOlderImage(Invocation invocation) =>
+        Version < Levels.StoresWork ? replaced => ScheduleImage.Write(invocation.Text("queue"), replaced) : null;
 
-        return writer.ToArray();
-    }
+    protected override Outcome Execute(Invocation invocation, in ApplyContext context) =>
+        ScheduleOperations.Table.Apply(this, invocation, context);
 }

@@ -59,15 +59,15 @@ internal static class ScheduleManagement
     {
         var (prefix, first) = (call.TextOrNull("prefix") ?? "", call.TextOrNull("after") is { } after ? after + '\0' : "");
         var (items, left, last) = (new JsonBuilder().BeginList(), call.Limit(LimitMax) ?? LimitDefault, (string?)null);
-        var queues = state.QueuesFrom(string.CompareOrdinal(first, prefix) < 0 ? prefix : first);
-        foreach (var queue in queues.TakeWhile(queue => queue.StartsWith(prefix, StringComparison.Ordinal)))
+        var queues = state.ListQueues(string.CompareOrdinal(first, prefix) < 0 ? prefix : first);
+        foreach (var (queue, count) in queues.TakeWhile(one => one.Queue.StartsWith(prefix, StringComparison.Ordinal)))
         {
             if (left-- == 0)
             {
                 return Outcome.Done(items.EndList().ToValue(), Value.Of(last));
             }
 
-            items.BeginObject().Member("queue").Text(last = queue).Member("schedules").Number(state.In(queue).Count()).EndObject();
+            items.BeginObject().Member("queue").Text(last = queue).Member("schedules").Number(count).EndObject();
         }
 
         return Outcome.Done(items.EndList().ToValue(), Value.Null);

@@ -43,8 +43,6 @@ internal static partial class ScheduleOperations
         Example = """{"name":"invoices","dueAtMs":1767234600000,"body":1,"token":7,"attempt":1,"expiresAtMs":1767234630000}""",
     })
     {
-        Save = static (machine, call, at) =>
-            machine.SaveSchedule(call.Text("queue"), machine.State.FindReady(call.Text("queue"), at.TimeMs)),
         Apply = Take,
     };
 
@@ -63,7 +61,7 @@ internal static partial class ScheduleOperations
         {
             AfterMs = machine.Version >= Replay.RunsGoForward ? Math.Max(afterMs, ready.AfterMs) : afterMs,
             Attempts = ready.Attempts + 1,
-            Token = machine.State.NextToken(),
+            Token = machine.State.DrawNumber(),
         };
         machine.State.Set(queue, name, taken);
         return Outcome.Done(

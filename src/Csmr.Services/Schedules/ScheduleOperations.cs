@@ -18,7 +18,7 @@ internal static partial class ScheduleOperations
         new([Define, Unschedule, Schedules, .. OnRuns, .. Replacements, .. ScheduleManagement.Operations]);
 
     public static MachineDefinition Machine { get; } =
-        Table.Define("schedule", "Recurring jobs by cron expression and time zone. Workers take each run with a lease.");
+        Table.Define("schedule", "Recurring jobs by cron expression and time zone. Workers take each run with a lease.", Levels.StoresWork);
 
     private static Operation<ScheduleMachine> Define => new(Update(
         "schedule",
@@ -128,7 +128,7 @@ internal static partial class ScheduleOperations
         var (queue, first) = (call.Text("queue"), call.TextOrNull("after") is { } after ? after + '\0' : "");
         var (items, itemsMax) = (new JsonBuilder().BeginList(), call.Limit(LimitMax) ?? LimitDefault);
         var (count, next) = (0, (string?)null);
-        foreach (var (_, name, schedule) in state.From(queue, first).TakeWhile(entry => entry.Queue == queue))
+        foreach (var (name, schedule) in state.ListSchedules(queue, first))
         {
             if (count == itemsMax || items.Length > AnswerBytesMax)
             {

@@ -1,108 +1,130 @@
 using Csmr.Machines;
+using Csmr.Machines.RowMachines;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Schedules;
 
-/// <summary>The schedules by queue and name, and the last token.</summary>
-internal sealed class ScheduleState
+/// <summary>The schedules, and the last token. The owner of a row is a queue, and its place is the name of a schedule.</summary>
+internal sealed class ScheduleState : RowState
 {
-    private const int OtherBytes = 320;
+    public const byte Format = 1;
 
-    private OrderedMap<(OrdinalKey Queue, OrdinalKey Name), Schedule> _schedules = new();
-    private OrderedMap<(OrdinalKey Queue, long AtMs, OrdinalKey Name), Schedule> _toTake = new();
-    private OrderedMap<(long AtMs, OrdinalKey Queue, OrdinalKey Name), Schedule> _toPlan = new();
-    private bool _skipsLateAttempts;
+    // Q2: runs that are too late stay in front until the leader has planned them again. That is a write, so it wakes waiting workers.
+    private const int PassedMax = 1000;
 
-    /// <summary>The last assigned token. It never decreases.</summary>
-    public long LastToken { get; private set; }
-
-    public int Count => _schedules.Count;
-
-    /// <summary>About the memory of all schedules.</summary>
-    public long Bytes { get; private set; }
+    // The lists of the index. Each key has the parts that are named here.
+    private static readonly byte[] Counts = [1]; // queue
+    private static readonly byte[] Problems = [2]; // queue
+    private static readonly byte[] ToTake = [3]; // queue, time, name
+    private static readonly byte[] ToPlan = [4]; // time, queue, name
+    private static readonly byte[] ByDueTime = [5]; // queue, time, name
 
     /// <summary>The earliest <see cref="GetPlanTime"/>.</summary>
-    public long FirstPlanAtMs => _toPlan.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
+    public long FirstPlanAtMs => Index.FindFirst(ToPlan).Number;
 
-    /// <summary>Copies the state in constant time.</summary>
-    public ScheduleState Copy() => new()
+    /// <summary>
+    /// From when the leader has to compute a time for a schedule: it has none, or its run is too late and no worker has it.
+    /// </summary>
+    public long GetPlanTime(Schedule schedule)
     {
-        LastToken = LastToken,
-        Bytes = Bytes,
-        _schedules = _schedules.Copy(),
-        _toTake = _toTake.Copy(),
-        _toPlan = _toPlan.Copy(),
-        _skipsLateAttempts = _skipsLateAttempts,
-    };
-
-    /// <summary>Changes the machine's version.</summary>
-    public void Raise(int version)
-    {
-        (_skipsLateAttempts, _toPlan) = (version >= Replay.SkipsLateAttempts, new());
-        foreach (var (queue, name, schedule) in From(""))
-        {
-            _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);
-        }
+        var skipsLateAttempts = Level >= Replay.SkipsLateAttempts;
+        return schedule.DueMs == 0 ? schedule.UntilMs
+            : schedule.Missed != MissedRuns.Skip || (schedule.Attempts > 0 && !skipsLateAttempts) ? long.MaxValue
+            : Math.Max(
+                LeaseTime.After(schedule.GraceSeconds, schedule.DueMs),
+                skipsLateAttempts && schedule.Token > 0 ? schedule.UntilMs : 0);
     }
 
-    /// <summary>From when the leader has to compute a time for a schedule: it has none, or its run is too late and no worker has it.</summary>
-    public long GetPlanTime(Schedule schedule) => schedule.DueMs == 0 ? schedule.UntilMs
-        : schedule.Missed != MissedRuns.Skip || (schedule.Attempts > 0 && !_skipsLateAttempts) ? long.MaxValue
-        : Math.Max(LeaseTime.After(schedule.GraceSeconds, schedule.DueMs), _skipsLateAttempts && schedule.Token > 0 ? schedule.UntilMs : 0);
-
-    public long NextToken() => ++LastToken;
-
-    public void RaiseToken(long lastToken) => LastToken = Math.Max(LastToken, lastToken);
-
-    public Schedule? Find(string queue, string name) => _schedules.TryGet((queue, name), out var schedule) ? schedule : null;
-
-    /// <summary>Returns the schedules from a queue and a name on, sorted by both.</summary>
-    public IEnumerable<(string Queue, string Name, Schedule Schedule)> From(string queue, string name = "") =>
-        _schedules.From((queue, name)).Select(static pair => (pair.Key.Queue.Text, pair.Key.Name.Text, pair.Value));
-
-    /// <summary>Returns the schedules of a queue.</summary>
-    public IEnumerable<Schedule> In(string queue) =>
-        From(queue).TakeWhile(entry => entry.Queue == queue).Select(static entry => entry.Schedule);
-
-    /// <summary>Returns the queues with schedules, from a name on.</summary>
-    public IEnumerable<string> QueuesFrom(string first)
-    {
-        for (var queue = From(first).FirstOrDefault().Queue; queue is not null; queue = From(queue + '\0').FirstOrDefault().Queue)
-        {
-            yield return queue;
-        }
-    }
-
-    /// <summary>Finds the name of the schedule whose run has been ready longest, and is not too late; null if there is none.</summary>
-    public string? FindReady(string queue, long nowMs) => _toTake.From((queue, 0, ""))
-        .TakeWhile(pair => pair.Key.Queue.Text == queue && pair.Key.AtMs <= nowMs)
-        .Where(pair => pair.Value.IsExtraNext || GetPlanTime(pair.Value) > nowMs)
-        .Select(static pair => pair.Key.Name.Text)
-        .FirstOrDefault();
-
-    /// <summary>Returns the schedules for which the leader has to compute a time.</summary>
-    public IEnumerable<(string Queue, string Name, Schedule Schedule)> FindUnplanned(long nowMs) =>
-        _toPlan.All().TakeWhile(pair => pair.Key.AtMs <= nowMs).Select(static pair => (pair.Key.Queue.Text, pair.Key.Name.Text, pair.Value));
+    public Schedule? Find(string queue, string name) => TryGet(ToKey(queue, name), out var row) ? ScheduleCodec.Unpack(row.Value) : null;
 
     /// <summary>Adds or changes a schedule; null removes it.</summary>
-    public void Set(string queue, string name, Schedule? schedule)
-    {
-        if (_schedules.Remove((queue, name), out var former))
-        {
-            _toTake.Remove((queue, former.ReadyAtMs, name));
-            _toPlan.Remove((GetPlanTime(former), queue, name));
-            Bytes -= Measure(queue, name, former);
-        }
+    public void Set(string queue, string name, Schedule? schedule) =>
+        Set(ToKey(queue, name), schedule is null ? null : ScheduleCodec.Pack(schedule));
 
-        if (schedule is not null)
+    /// <summary>Lists the schedules of a queue from a name on.</summary>
+    public IEnumerable<(string Name, Schedule Schedule)> ListSchedules(string queue, string first)
+    {
+        var parts = BeginKey(queue).Finish();
+        return List(parts, ToKey(queue, first))
+            .Select(row => (new SortKeyReader(row.Key[parts.Length..]).Text(), ScheduleCodec.Unpack(row.Value)));
+    }
+
+    /// <summary>Lists the queues from a name on, with the numbers of their schedules.</summary>
+    public IEnumerable<(string Queue, long Count)> ListQueues(string first) =>
+        Index.List(Counts, ToParts(Counts, first)).Select(static one => (one.Others.Text(), one.Count));
+
+    /// <summary>Finds the name of the schedule whose run has been ready longest, and is not too late; null if there is none.</summary>
+    public string? FindReady(string queue, long nowMs) => Index.ListUntil(ToParts(ToTake, queue), nowMs)
+        .Take(Level >= Levels.StoresWork ? PassedMax : int.MaxValue)
+        .Select(static entry => entry.Text())
+        .FirstOrDefault(name => Find(queue, name) is { } schedule && (schedule.IsExtraNext || GetPlanTime(schedule) > nowMs));
+
+    /// <summary>Lists the schedules for which the leader has to compute a time.</summary>
+    public IEnumerable<(string Queue, string Name, Schedule Schedule)> FindUnplanned(long nowMs) => Index.ListUntil(ToPlan, nowMs)
+        .Select(static entry => (Queue: entry.Text(), Name: entry.Text()))
+        .Select(one => (one.Queue, one.Name, Find(one.Queue, one.Name)!));
+
+    public IEnumerable<QueueFigures> ListFigures(long nowMs) => ListQueues("").Select(one => new QueueFigures(
+        one.Count,
+        Index.GetSum(ToParts(Problems, one.Queue)),
+        Index.ListUntil(ToParts(ByDueTime, one.Queue), nowMs)
+            .Select(entry => Find(one.Queue, entry.Text())!.GetLateMs(nowMs))
+            .FirstOrDefault(static lateMs => lateMs > 0)));
+
+    protected override void OnRaised(int former)
+    {
+        if (former < Replay.SkipsLateAttempts)
         {
-            _schedules.Set((queue, name), schedule);
-            _toTake.Set((queue, schedule.ReadyAtMs, name), schedule);
-            _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);
-            Bytes += Measure(queue, name, schedule);
+            RebuildIndex();
         }
     }
 
-    private static int Measure(string queue, string name, Schedule schedule) =>
-        OtherBytes + TextBytes.Of(queue) + TextBytes.Of(name) + TextBytes.Of(schedule.Cron) + TextBytes.Of(schedule.Body);
+    protected override string DescribeSecondRow(string owner) => "a schedule is there twice";
+
+    protected override void WriteHeader(WireWriter writer) => writer.Raw(StateItems.Counter(Format, LastNumber));
+
+    protected override void TakeHeader(ref WireReader reader)
+    {
+        SnapshotFormat.Require(ref reader, Format);
+        RaiseNumber(SnapshotFormat.NotNegative(ref reader));
+    }
+
+    protected override void WritePlace(SortKeyReader place, WireWriter writer) => writer.String(place.Text());
+
+    protected override byte[] ReadKey(string owner, ref WireReader reader) => ToKey(owner, reader.String());
+
+    protected override byte[] ReadValue(byte[] key, ref WireReader reader)
+    {
+        var schedule = ScheduleCodec.Read(ref reader);
+        var isRight = schedule is { Missed: <= MissedRuns.All, Body.Kind: ValueKind.Null or ValueKind.Json };
+        SnapshotFormat.Require(isRight && schedule.Token <= LastNumber, "a schedule has a wrong member");
+        return ScheduleCodec.Pack(schedule);
+    }
+
+    protected override void AddEntries(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, List<IndexEntry> entries)
+    {
+        var schedule = ScheduleCodec.Unpack(value);
+        var queue = new SortKeyReader(key).PackedText().Span;
+        var name = key.Span[queue.Length..];
+        entries.Add(new IndexEntry([.. Counts, .. queue]) { Summand = 1 });
+        if (schedule.Problem is not null)
+        {
+            entries.Add(new IndexEntry([.. Problems, .. queue]) { Summand = 1 });
+        }
+
+        if (schedule.ReadyAtMs < long.MaxValue)
+        {
+            entries.Add(IndexEntry.InLine([.. ToTake, .. queue], schedule.ReadyAtMs, name));
+            entries.Add(IndexEntry.InLine([.. ByDueTime, .. queue], schedule.IsExtraNext ? schedule.ExtraMs : schedule.DueMs, name));
+        }
+
+        if (GetPlanTime(schedule) is < long.MaxValue and var planAtMs)
+        {
+            entries.Add(IndexEntry.InLine(ToPlan, planAtMs, key.Span));
+        }
+    }
+
+    private static byte[] ToKey(string queue, string name) => BeginKey(queue).Text(name).Finish();
+
+    private static byte[] ToParts(byte[] list, string queue) => SortKey.Begin(list).Text(queue).Finish();
 }

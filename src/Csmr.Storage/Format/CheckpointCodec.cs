@@ -34,6 +34,7 @@ internal static class CheckpointCodec
             if (head.HasRequests)
             {
                 writer.String(group.Keys);
+                writer.String(group.SharedIn);
             }
         }
 
@@ -96,7 +97,7 @@ internal static class CheckpointCodec
 
             if (format > CheckpointFrame.SecondFormat)
             {
-                groups[i] = groups[i] with { Keys = reader.String() };
+                groups[i] = groups[i] with { Keys = reader.String(), SharedIn = reader.String() };
             }
         }
 

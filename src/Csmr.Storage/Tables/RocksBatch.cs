@@ -3,7 +3,7 @@ using Csmr.Storage.Files;
 
 namespace Csmr.Storage.Tables;
 
-/// <summary>Writes sorted files, which the database then takes in one step.</summary>
+/// <summary>Writes SST files, which the database then ingests in one step.</summary>
 internal sealed class RocksBatch(RocksTables tables, RocksOptions options, string directory) : ITableBatch
 {
     /// <summary>The suffix of a file that the database has not taken.</summary>

@@ -9,7 +9,8 @@ internal sealed class RocksOptions : IDisposable
         + "metadata_cache_options={top_level_index_pinning=kAll}";
 
     // RocksDB starts a new manifest as often as it can, because the old one has the first and last keys of deleted files (ER2).
-    private const string Text = "create_if_missing=true;compression=kLZ4Compression;optimize_filters_for_hits=true;"
+    // Each level has filters, also the last one, because each new idempotency key is a lookup that finds nothing.
+    private const string Text = "create_if_missing=true;compression=kLZ4Compression;"
         + "write_buffer_size=1048576;max_bytes_for_level_base=268435456;bytes_per_sync=1048576;"
         + "max_manifest_file_size=1;max_manifest_space_amp_pct=0;manifest_preallocation_size=0;allow_fallocate=false;"
         + "stats_dump_period_sec=0;stats_persist_period_sec=0;"

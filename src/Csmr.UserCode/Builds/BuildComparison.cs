@@ -34,8 +34,8 @@ internal sealed class BuildComparison
         };
     }
 
-    /// <summary>After <see cref="Find"/>: whether a state has a new member, or one with another initial value.</summary>
-    public bool HasDoubts => _states.HasNewMember || OtherInitial is not null;
+    /// <summary>After <see cref="Find"/>: whether a state has a new member, another initial value, or other numbers in an enum.</summary>
+    public bool HasDoubts => _states.HasNewMember || _states.HasOtherNumbers || OtherInitial is not null;
 
     /// <inheritdoc cref="TypeChanges.OtherInitial"/>
     public string? OtherInitial => _states.OtherInitial;

@@ -7,8 +7,9 @@ namespace Csmr.UserCode.Builds;
 /// <summary>G14: a stored object that lacks a member has its initial value. So another initializer would change the object.</summary>
 internal static class InitialValues
 {
-    public const string Advice = "Keep the old one, and let a method set the new value. Or first roll out a build with the old one and "
-        + "an empty migration, which stores it in each entity, and wait until that has ended.";
+    public const string Advice = "Keep the old one, and let a method set the new value. Or let a migration take the member, with the old "
+        + "value as the default of its parameter, and set the field. Then older backups get that value too. If no parameter can do that, "
+        + "first roll out a build with the old value and an empty migration, and wait until that has ended.";
 
     /// <summary>Names the member and both values; null if they are equal.</summary>
     public static string? FindChange(MemberShape was, MemberShape now, string owner)

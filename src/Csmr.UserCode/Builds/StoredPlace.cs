@@ -15,6 +15,11 @@ internal sealed record StoredPlace(string Name, string Owner, Confirmations Conf
 
     public bool IsRemoved => Confirming.IsRemoved(Name);
 
+    /// <summary>The end of a sentence that says how to confirm a change of its values.</summary>
+    public string Confirmation => RetypesBefore > 0
+        ? $"name it once more in [RetypedMembers] at {Confirming.Class}."
+        : $"put [RetypedMembers(\"{Name}\")] at {Confirming.Class}.";
+
     private int RetypesBefore => ConfirmedBefore?.CountRetypes(Name) ?? 0;
 
     public string DescribeLoss(string advice) => $"'{Name}' is gone from {Owner}, but stored or waiting data may have it. {advice} "
@@ -22,7 +27,5 @@ internal sealed record StoredPlace(string Name, string Owner, Confirmations Conf
 
     public string? DescribeRetype(string? change) => change is null || IsRetyped ? null
         : $"'{Name}' of {Owner} {change}, so stored or waiting values may not fit. Keep its type, or add a member with another name. "
-            + (RetypesBefore > 0
-                ? $"If all values fit, name it once more in [RetypedMembers] at {Confirming.Class}."
-                : $"If all values fit, put [RetypedMembers(\"{Name}\")] at {Confirming.Class}.");
+            + $"If all values fit, {Confirmation}";
 }

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Csmr.Composition.Findings;
 using Csmr.Machines;
 using Csmr.UserCode.Counting;
@@ -19,6 +21,7 @@ namespace Csmr.UserCode.Builds;
 internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
 {
     private readonly ClassDescription _now = next.Description;
+    private readonly ConcurrentDictionary<(TypeShape Was, TypeShape Now), Doubt[]> _doubts = [];
 
     /// <summary>Whether the migrations alone are a reason to look at each state.</summary>
     public bool DoubtsMigrations => _now.Migrations.Any(one => one.Number > earlier?.LastMigration && one.Taken is [_, ..])
@@ -31,7 +34,7 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
     {
         if (state.ValueKind != JsonValueKind.Object)
         {
-            return Walk(state, earlier?.State, _now.State);
+            return Walk(state, earlier?.State, _now.State, At("state", earlier?.State, _now.State));
         }
 
         var open = Array.FindAll(_now.Migrations, one => one.Number > passed);
@@ -54,8 +57,38 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
 
     private static string? First(IEnumerable<string?> flaws) => flaws.FirstOrDefault(static flaw => flaw is not null);
 
-    private static string? FindInitial(MemberShape was, MemberShape now, TypeShape owner) =>
-        InitialValues.FindChange(was, now, owner.Confirmed.Class) is { } change ? $"It lacks {change}. {InitialValues.Advice}" : null;
+    private static StoredPlace At(string name, TypeShape? was, TypeShape now) =>
+        new(name, now.Confirmed.Class, now.Confirmed) { ConfirmedBefore = was?.Confirmed };
+
+    // A group may have millions of states, so all that the two builds decide alone is found once.
+    private static Doubt[] ListDoubts((TypeShape Was, TypeShape Now) type) =>
+    [
+        .. from member in type.Now.Members
+           let known = type.Was.Find(member.Name)
+           let place = At(member.Name, type.Was, type.Now)
+           let lacking = known is null ? null : FindInitial(known, member, place)
+           where known is null || lacking is not null || IsWalked(member)
+           select new Doubt(known, member, place, lacking),
+    ];
+
+    private static bool IsWalked(MemberShape member) => member.Type.Plain is var type
+        && (type.Choices is not null || (member.Converter is null && (type.Kind != JsonTypeInfoKind.None || type.Id is not null)));
+
+    // The converter of a member may write the same number for another member of an enum.
+    private static string? FindInitial(MemberShape was, MemberShape now, StoredPlace place) =>
+        InitialValues.FindChange(was, now, place.Owner) is { } change
+            ? $"It lacks {change}. {InitialValues.Advice}"
+            : EnumNumbers.FindChange(was.Initial ?? "", was.Type.Plain, now.Type.Plain, place);
+
+    private static string? FindInValue(JsonElement value, TypeShape was, TypeShape now, StoredPlace place) =>
+        value.ValueKind == JsonValueKind.Number && (was.Id ?? was) is { Numbers: not null } known
+            ? EnumNumbers.FindChange(value.GetRawText(), known, now.Id ?? now, place)
+            : null;
+
+    private static string? FindInKeys(JsonElement value, TypeShape was, TypeShape now, StoredPlace place) =>
+        value.ValueKind == JsonValueKind.Object && was.Key?.Numbers is not null
+            ? First(value.EnumerateObject().Select(entry => EnumNumbers.FindChange(entry.Name, was.Key, now.Key!, place)))
+            : null;
 
     private string? FindInMigration(JsonElement state, MigrationShape migration, HashSet<string> taken)
     {
@@ -102,13 +135,14 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
     {
         var was = before is null ? earlier?.State.Find(parameter.Name) : Array.Find(before.Taken, one => one.Name == parameter.Name);
         var isKnown = was is { Converter: null } && (before is null || IsUnchanged(was.Type, parameter.Type));
-        return isKnown ? Walk(value, was!.Type, parameter.Type) : Renames.Find(value, parameter.Declared!, next.Exact.Types);
+        var place = At(parameter.Name, was: null, _now.State);
+        return isKnown ? Walk(value, was!.Type, parameter.Type, place) : Renames.Find(value, parameter.Declared!, next.Exact.Types);
 
         bool IsUnchanged(TypeShape one, TypeShape other) =>
             new TypeChanges(StoredForm.State).Compare(one, other, new StoredPlace(parameter.Name, "", _now.State.Confirmed)) is null;
     }
 
-    private string? Walk(JsonElement value, TypeShape? wasDeclared, TypeShape nowDeclared)
+    private string? Walk(JsonElement value, TypeShape? wasDeclared, TypeShape nowDeclared, StoredPlace place)
     {
         var now = nowDeclared.Plain;
         if (wasDeclared?.Plain is not { } was || was.Kind != now.Kind)
@@ -124,12 +158,12 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
                 JsonValueKind.Object => value.EnumerateObject().Select(static entry => entry.Value),
                 _ => [],
             };
-            return First(items.Select(item => Walk(item, was.Item, now.Item!)));
+            return FindInKeys(value, was, now, place) ?? First(items.Select(item => Walk(item, was.Item, now.Item!, place)));
         }
 
         if (value.ValueKind != JsonValueKind.Object)
         {
-            return null;
+            return FindInValue(value, was, now, place);
         }
 
         return was.Mark is not null && value.TryGetProperty(was.Mark, out var name)
@@ -138,15 +172,25 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
                 : WalkMembers(value, was, now, static _ => false);
     }
 
-    private string? WalkMembers(JsonElement stored, TypeShape was, TypeShape now, Func<string, bool> isSkipped) =>
-        First(now.Members.Where(member => !isSkipped(member.Name)).Select(member =>
-            (was.Find(member.Name), stored.TryGetProperty(member.Name, out var value)) switch
+    private string? WalkMembers(JsonElement stored, TypeShape was, TypeShape now, Func<string, bool> isSkipped)
+    {
+        foreach (var (known, member, place, lacking) in _doubts.GetOrAdd((was, now), ListDoubts))
+        {
+            var flaw = (known, stored.TryGetProperty(member.Name, out var value)) switch
             {
-                ({ } known, true) => member.Converter is null ? Walk(value, known.Type, member.Type) : null,
-                ({ } known, false) => FindInitial(known, member, now),
+                _ when isSkipped(member.Name) => null,
+                (_, false) => lacking,
                 (null, true) => FindInLeftover(value, member, now),
-                _ => null,
-            }));
+                _ => IsWalked(member) ? Walk(value, known.Type, member.Type, place) : null,
+            };
+            if (flaw is not null)
+            {
+                return flaw;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>A new member gets the value that a removed one of its name has left.</summary>
     private string? FindInLeftover(JsonElement value, MemberShape member, TypeShape owner)
@@ -168,4 +212,11 @@ internal sealed class StoredValues(ClassDescription? earlier, EntityType next)
                 + $"{Suggestion.Shown(value.GetRawText())}, which is no {member.Type.Name}. Give the new member another name.";
         }
     }
+
+    /// <summary>A member whose stored value, or its lack, may mean something else.</summary>
+    /// <param name="Known">Null if it is new.</param>
+    /// <param name="Member">The member in the next build.</param>
+    /// <param name="Place">Its place, for messages.</param>
+    /// <param name="Lacking">The flaw of an object that lacks it; null if there is none.</param>
+    private sealed record Doubt(MemberShape? Known, MemberShape Member, StoredPlace Place, string? Lacking);
 }

@@ -32,6 +32,9 @@ internal sealed class TypeChanges(StoredForm form)
     /// <summary>Whether any comparison has met a new member. Only the stored values tell if they have one of its name.</summary>
     public bool HasNewMember { get; private set; }
 
+    /// <summary>Whether any comparison has met an enum with other numbers. Only the stored values tell if they have one.</summary>
+    public bool HasOtherNumbers { get; private set; }
+
     /// <summary>The first member with another initial value that any comparison has met.</summary>
     public string? OtherInitial { get; private set; }
 
@@ -125,6 +128,7 @@ internal sealed class TypeChanges(StoredForm form)
 
         if (was.Kind == JsonTypeInfoKind.None)
         {
+            HasOtherNumbers |= EnumNumbers.Differ(was.Id ?? was, now.Id ?? now);
             return FindInChoices(was, now, place);
         }
 

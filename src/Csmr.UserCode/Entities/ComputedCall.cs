@@ -99,7 +99,7 @@ internal sealed class ComputedCall(
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)
     {
-        var stored = storedCalls.ToHashSet(ReferenceEqualityComparer.Instance);
+        var stored = storedCalls.ToHashSet();
         return Array.ConvertAll(call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = later.Id + taken });
     }
 }

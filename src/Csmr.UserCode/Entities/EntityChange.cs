@@ -13,6 +13,9 @@ namespace Csmr.UserCode.Entities;
 /// <param name="Messages">The messages that it sends.</param>
 internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCall[] LaterCalls, IReadOnlyList<Message> Messages)
 {
+    /// <summary>The size of its state and its messages.</summary>
+    public long Bytes => (State?.Json.Length ?? 0) + (Messages.Count == 0 ? 0 : Messages.Sum(static message => (long)message.Bytes));
+
     public static EntityChange Read(Value packed)
     {
         var reader = new WireReader(packed.AsJson());

@@ -11,8 +11,8 @@ using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Indexes;
 using Csmr.UserCode.Migrations;
-using Csmr.UserCode.Shapes;
 using Csmr.UserCode.Operations;
+using Csmr.UserCode.Shapes;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -23,8 +23,8 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine,
-        IStoredStateMachine, ISizedStateMachine, INumberingStateMachine
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IMethodRunner, IMigratingMachine,
+        IStoredStateMachine, ISizedStateMachine, INumberingStateMachine, IEntityKeeper
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -32,7 +32,6 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     // One that lacks room is tried each minute, so that it runs soon when there is some.
     private const int RoomDoublingsMax = 6;
 
-    private readonly EntryBudget _budget = new();
     private EntityStore _store = new();
     private StoreQueries? _queries;
 
@@ -47,7 +46,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         set => _store.States.Changes = value;
     }
 
-    public long DueAtMs => Queries.Migration is { IsDue: true } ? 0 : _store.LaterCalls.FirstAtMs;
+    public long DueAtMs => Queries.Migration is { IsDue: true } ? 0 : _store.LaterCalls.Rows.FirstAtMs;
 
     public MigrationFigures? Migration => Queries.Migration is { Left: > 0 } progress ? progress.Figures : null;
 
@@ -65,9 +64,13 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public long WrittenBytes => _store.WrittenBytes;
 
-    public long DataBytes => _store.LaterCalls.Bytes;
+    public long DataBytes => _store.DataBytes;
 
     public long LargestRowBytes => _store.States.LargestRowBytes;
+
+    public EntryBudget Budget { get; set; } = new();
+
+    public OperationSteps Steps => new(type, settings, _store);
 
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
@@ -83,7 +86,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     {
         if (OperationSteps.Has(invocation.Operation))
         {
-            return new OperationSteps(type, settings, _store).Apply(invocation, context);
+            return Steps.Apply(invocation, context);
         }
 
         var name = invocation.Operation.Name;
@@ -104,7 +107,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
         if (name == StateOperations.Migrate.Name)
         {
-            return new MigrationStep(type, _store, Queries.Migration, _budget).Apply(invocation[0].AsString(), context);
+            return new MigrationStep(type, _store, Queries.Migration, Budget).Apply(invocation[0].AsString(), context);
         }
 
         if (name == StateOperations.Import.Name)
@@ -121,7 +124,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     }
 
     public Outcome Run(Invocation step, Value home, in ApplyContext agreed, in ApplyContext own, out Value homeChange) =>
-        new OperationSteps(type, settings, _store).RunWithoutStore(step, TakenEntity.Read(home), agreed, own, out homeChange);
+        Steps.RunWithoutStore(step, TakenEntity.Read(home), agreed, own, out homeChange);
+
+    public Outcome RunLocally(Invocation step, ReadOnlySpan<LocalEntity> entities, in ApplyContext entry, out IMethodChanges? changes) =>
+        Steps.RunLocally(step, entities, entry, out changes);
 
     public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
     {
@@ -163,7 +169,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             new($"The receiver's build cannot run {type.Class.Name}.{message.Method}. {reason}", IsTemporary: true);
     }
 
-    public bool IsBudgetUsed(in ApplyContext context) => _budget.IsUsed(context);
+    public bool IsBudgetUsed(in ApplyContext context) => Budget.IsUsed(context);
 
     public Footprint FootprintOf(Invocation invocation) =>
         invocation.Operation.KeyParameters.Count == 0 ? Queries.FootprintOf(invocation)
@@ -191,8 +197,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     public void Restore(ref WireReader reader)
     {
         var derived = reader.IsHead() ? DerivedMaps.Read(ref reader) : null;
-        Use(EntityStore.Read(ref reader), derived);
+        Use(EntityStore.Read(ref reader, _store.StoresWork), derived);
     }
+
+    public void NoteLevel(int level) => _store.StoresWork |= level >= Levels.StoresWork;
 
     public IStateView CaptureHead()
     {
@@ -206,12 +214,12 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public void ListColdRows(string key, List<(IRowsOnDisk Rows, byte[] Key)> into) => _store.ListColdRows(key, into);
 
-    public IEnumerable<StateItem> CaptureItems() => ListItems(_store.Copy(), "", null);
+    public IEnumerable<StateItem> CaptureItems() => _store.Copy().ListWithMessages("", null);
 
     public IEnumerable<StateItem> CaptureDescribedItems() =>
         CaptureItems().Select(item => item.Key is null ? DescribedItem.Make(item, type.DescriptionBytes) : item);
 
-    public IEnumerable<StateItem> ItemsIn(string from, string? to) => ListItems(_store, from, to);
+    public IEnumerable<StateItem> ItemsIn(string from, string? to) => _store.ListWithMessages(from, to);
 
     public void Take(StateItem item)
     {
@@ -254,40 +262,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         _store.Succeed(machine._store);
     }
 
-    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
-    {
-        if (ReferenceEquals(invocation.Operation, EntitySteps.Take))
-        {
-            return default;
-        }
+    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context) =>
+        ReferenceEquals(invocation.Operation, EntitySteps.Take) ? default : _store.Save(invocation[0].AsString(), context.Level);
 
-        var (key, saved) = (invocation[0].AsString(), new WireWriter());
-        if (context.Level >= Replay.SendsMessages)
-        {
-            OutboxCodec.WriteMark(key, _store.States.Revision, saved);
-        }
-
-        saved.String(key);
-        saved.Raw(_store.ListItems(key, $"{key}\0").FirstOrDefault(static item => item.Key is not null).Body.Span);
-        return saved.ToArray();
-    }
-
-    public void PutBack(ReadOnlyMemory<byte> saved)
-    {
-        if (saved.IsEmpty)
-        {
-            return;
-        }
-
-        saved = Outbox.RollBack(saved);
-        var reader = new WireReader(saved);
-        var key = reader.String();
-        _store.Forget(key);
-        if (reader.Remaining > 0)
-        {
-            _store.Take(new StateItem(key, saved[reader.Position..]));
-        }
-    }
+    public void PutBack(ReadOnlyMemory<byte> saved) => _store.PutBack(saved);
 
     public IFollowableStore Copy() => new EntityMachine(type, settings) { _store = _store.Copy() };
 
@@ -295,13 +273,18 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public bool TryInherit(IStateMachine former)
     {
-        if (former is EntityMachine machine)
+        if (former is IEntityKeeper keeper)
         {
-            machine._queries?.StopBuilding();
-            Use(machine._store.Copy(), machine._queries?.Copy());
+            Use(keeper.HandOver(), (former as EntityMachine)?._queries?.Copy());
         }
 
-        return former is EntityMachine;
+        return former is IEntityKeeper;
+    }
+
+    public EntityStore HandOver()
+    {
+        _queries?.StopBuilding();
+        return _store.Copy();
     }
 
     public string? FindRename(IStateMachineType next) => ReadFrom("").Any() ? (next as EntityType)?.FindRename(type) : null;
@@ -309,9 +292,6 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     // A class without migrations counts nothing, so its first entity stands for all. That is migrated only after a restore or a move.
     public string? FindLostMigration(IStateMachineType next) => (next as EntityType)?.FindLostMigration(
         Queries.Migration?.Passed ?? ReadFrom("").Take(1).Select(static state => StateMarks.ReadMigration(state.Value.Span)));
-
-    private static IEnumerable<StateItem> ListItems(EntityStore store, string from, string? to) =>
-        store.Outbox.MergeItems(store.ListItems(from, to), from, to);
 
     private void Use(EntityStore store, DerivedMaps? derived)
     {
@@ -328,7 +308,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return Outcome.Done(Value.Of(false));
         }
 
-        if (_budget.IsUsed(context))
+        if (Budget.IsUsed(context))
         {
             return DueWork.Deferred;
         }
@@ -373,7 +353,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
         finally
         {
-            _budget.Spend(context, steps.Value);
+            Budget.Spend(context, steps.Value);
         }
 
         return computed.Commit();

@@ -3,6 +3,7 @@ using Csmr.Changes;
 using Csmr.Machines;
 using Csmr.Machines.Maps;
 using Csmr.Machines.Messages;
+using Csmr.Machines.RowMachines;
 using Csmr.Services;
 using Csmr.Services.KeyValue;
 using Csmr.UserCode.States;
@@ -16,13 +17,15 @@ namespace Csmr.UserCode.Entities;
 /// A snapshot is the format, the later calls, and the snapshot of the <c>kv</c>. Format 2 has <see cref="IsStrict"/> and the notes behind
 /// its number. An item is the later calls of a key and its item of the <c>kv</c>. In front of them may stand a mark and the key's notes.
 /// The item without a key has that mark if the store is strict. A store is written in the oldest form that can say it.
-/// If there are messages, format 3 and the outbox stand in front of the snapshot.
+/// If there are messages, format 3 and the outbox stand in front of the snapshot. From <see cref="Levels.StoresWork"/> on, a head begins
+/// with format 4 and names the maps of the outbox and of the later calls. Before, it lists both, as the previous release expects.
 /// </remarks>
 internal sealed class EntityStore
 {
     private const byte Format = 1;
     private const byte FormatWithNotes = 2;
     private const byte FormatWithOutbox = 3;
+    private const byte FormatWithMapsOfWork = 4;
 
     // No entity has so many later calls.
     private const ulong NotesMark = 10_000;
@@ -30,7 +33,11 @@ internal sealed class EntityStore
     private StoredMap _notes = new();
 
     public EntityStore()
-        : this(new KvMachine(EntityOutcomes.BytesMax), new LaterCalls()) => States.Raise(Replay.NamesBuilds);
+        : this(new KvMachine(EntityOutcomes.BytesMax), new LaterCalls(new TimedRows()))
+    {
+        States.Raise(Replay.NamesBuilds);
+        StoresWork = false;
+    }
 
     private EntityStore(KvMachine states, LaterCalls laterCalls) => (States, LaterCalls) = (states, laterCalls);
 
@@ -39,7 +46,17 @@ internal sealed class EntityStore
     public LaterCalls LaterCalls { get; }
 
     /// <summary>The messages. They outlive their sender, so the methods for an entity's item leave them alone.</summary>
-    public Outbox Outbox { get; private set; } = new();
+    public Outbox Outbox { get; private init; } = new();
+
+    /// <summary>Whether the later calls and the messages go to disk with the entities.</summary>
+    public bool StoresWork
+    {
+        get => Outbox.IsStored;
+        set => Outbox.IsStored = LaterCalls.Rows.AreStored = value;
+    }
+
+    /// <summary>The memory of the later calls and messages that cannot go to disk.</summary>
+    public long DataBytes => StoresWork ? 0 : LaterCalls.Rows.HeldBytes + Outbox.HeldBytes;
 
     /// <summary>Whether its first call came at <see cref="Replay.ExactValues"/> or later. Then no call may lose a value.</summary>
     public bool IsStrict { get; set; }
@@ -48,29 +65,32 @@ internal sealed class EntityStore
     public bool RefusesLosses => IsStrict || States.Revision == 0;
 
     /// <inheritdoc cref="IStoredStateMachine.ChangedBytes"/>
-    public long ChangedBytes => States.ChangedBytes + _notes.ChangedBytes;
+    public long ChangedBytes => States.ChangedBytes + _notes.ChangedBytes + LaterCalls.Rows.ChangedBytes + Outbox.ChangedBytes;
 
     /// <inheritdoc cref="IStoredStateMachine.RowBytes"/>
-    public long RowBytes => States.RowBytes + _notes.Bytes;
+    public long RowBytes => States.RowBytes + _notes.Bytes + LaterCalls.Rows.RowBytes + Outbox.RowBytes;
 
     /// <inheritdoc cref="IMethodRunner.WrittenBytes"/>
     public long WrittenBytes { get; private set; }
 
-    public static EntityStore Read(ref WireReader reader)
+    /// <summary>Reads a snapshot or a head.</summary>
+    /// <param name="reader">Has the bytes of <see cref="Write"/>.</param>
+    /// <param name="storesWork">See <see cref="StoresWork"/>.</param>
+    public static EntityStore Read(ref WireReader reader, bool storesWork)
     {
-        var outbox = new Outbox();
-        if (reader.Peek() is FormatWithOutbox)
+        var namesMaps = reader.IsHead() && reader.Peek() is FormatWithMapsOfWork;
+        var store = new EntityStore { StoresWork = storesWork || namesMaps };
+        if (namesMaps || reader.Peek() is FormatWithOutbox)
         {
             reader.Byte();
-            outbox = OutboxCodec.Read(ref reader);
+            store.Outbox.Read(ref reader, namesMaps);
         }
 
         var hasNotes = reader.Peek() is FormatWithNotes;
         SnapshotFormat.Require(ref reader, hasNotes ? FormatWithNotes : Format);
-        var isStrict = hasNotes && reader.Bool();
-        var notes = !hasNotes ? new StoredMap() : reader.IsHead() ? MapCodec.ReadFromHead(ref reader) : ReadNotes(ref reader);
-        var store = new EntityStore(new EntityStore().States, LaterCalls.ReadAll(ref reader)) { IsStrict = isStrict, _notes = notes };
-        store.Outbox = outbox;
+        store.IsStrict = hasNotes && reader.Bool();
+        store._notes = !hasNotes ? new StoredMap() : reader.IsHead() ? MapCodec.ReadFromHead(ref reader) : ReadNotes(ref reader);
+        store.LaterCalls.ReadAll(ref reader, namesMaps);
         store.States.Restore(ref reader);
         return store;
     }
@@ -87,6 +107,8 @@ internal sealed class EntityStore
     {
         States.Map.Freeze();
         _notes.Freeze();
+        LaterCalls.Rows.Freeze();
+        Outbox.Freeze();
     }
 
     /// <inheritdoc cref="IStoredStateMachine.ListColdRows"/>
@@ -95,6 +117,7 @@ internal sealed class EntityStore
         var encoded = TextKeys.Encode(key);
         States.Map.AddIfCold(encoded, into);
         _notes.AddIfCold(encoded, into);
+        LaterCalls.Rows.AddIfCold(encoded, into);
     }
 
     /// <summary>Returns a stored entity; null if there is none.</summary>
@@ -175,10 +198,11 @@ internal sealed class EntityStore
 
     public void Write(IBufferWriter<byte> output)
     {
-        if (Outbox.Count > 0)
+        var namesMaps = StoresWork && output.IsHead();
+        if (namesMaps || Outbox.Count > 0)
         {
-            output.Write([FormatWithOutbox]);
-            Outbox.Write(output);
+            output.Write([namesMaps ? FormatWithMapsOfWork : FormatWithOutbox]);
+            Outbox.Write(output, namesMaps);
         }
 
         if (IsStrict || _notes.Count > 0)
@@ -190,7 +214,7 @@ internal sealed class EntityStore
             output.Write([Format]);
         }
 
-        LaterCalls.WriteAll(output);
+        LaterCalls.WriteAll(output, namesMaps);
         States.Snapshot(output);
     }
 

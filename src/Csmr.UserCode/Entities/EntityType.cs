@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
 using Csmr.Entities;
 using Csmr.Machines;
@@ -74,6 +75,11 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore, I
             flaws.Add(unclear);
         }
 
+        if (Group is not null && !Names.IsName(Group))
+        {
+            flaws.Add($"'{Group}' cannot be the name of its group. Use small letters, digits and hyphens, and begin with a letter.");
+        }
+
         if (flaws.Count > 0)
         {
             throw code.Refuse(flaws);
@@ -93,6 +99,9 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore, I
     public EntityCode Code { get; }
 
     public MachineDefinition Definition { get; }
+
+    /// <inheritdoc/>
+    public string? Group => GroupChoice.FindWanted(Class);
 
     /// <summary>Compares the calls of the replicas of this process; null for no comparison.</summary>
     public AnswerComparer? Comparer { get; set; }
@@ -127,6 +136,10 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore, I
     IEnumerable<RowColumn> IRowStore.Columns => Rows.Columns;
 
     OperationDefinition IEntityStoreType.Delete => StateOperations.Delete;
+
+    ReadOnlyMemory<byte> IEntityStoreType.Description => DescriptionBytes;
+
+    IStateMachine IEntityStoreType.CreateIdle(ReadOnlyMemory<byte> description) => new IdleEntities(description);
 
     internal byte[] MemberHashes => field ??= Operations.MemberHashes.Of(StoredNames.OfState(Class, Exact.Types));
 

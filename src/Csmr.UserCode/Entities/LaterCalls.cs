@@ -1,6 +1,7 @@
 using System.Buffers;
-using Csmr.Machines;
+using Csmr.Machines.Maps;
 using Csmr.Machines.Messages;
+using Csmr.Machines.RowMachines;
 using Csmr.Services;
 
 namespace Csmr.UserCode.Entities;
@@ -17,6 +18,13 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
         24 + Method.Length + Arguments.Sum(static one => one.Name.Length + (one.Value.IsNull ? 0 : one.Value.AsJson().Length));
 
     public Value Find(string name) => GivenArguments.Find(Arguments, name);
+
+    /// <summary>Compares the content, because each read of a row makes new arrays.</summary>
+    public bool Equals(LaterCall? other) => other is not null
+        && (Id, AtMs, Method, Failures) == (other.Id, other.AtMs, other.Method, other.Failures)
+        && Arguments.SequenceEqual(other.Arguments);
+
+    public override int GetHashCode() => HashCode.Combine(Id, AtMs);
 
     /// <summary>Makes the message that calls the same method.</summary>
     public Message ToMessage(string key)
@@ -36,21 +44,13 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
 }
 
 /// <summary>The later calls of all entities of a machine. Those of a key are sorted by time, then by number.</summary>
-internal sealed class LaterCalls
+/// <remarks>A row has all calls of one key, and the time of the first.</remarks>
+internal sealed class LaterCalls(TimedRows rows)
 {
-    private const int KeyBytes = 120;
-    private const int CallBytes = 200;
-
-    private OrderedMap<OrdinalKey, LaterCall[]> _byKey = new();
-    private OrderedMap<(long AtMs, OrdinalKey Key), long> _firsts = new();
-
-    public long FirstAtMs => _firsts.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
+    public TimedRows Rows => rows;
 
     /// <summary>The calls that have failed, and wait for a retry.</summary>
     public long FailingCount { get; private set; }
-
-    /// <summary>About their memory.</summary>
-    public long Bytes { get; private set; }
 
     public static void Write(LaterCall[] calls, WireWriter writer)
     {
@@ -90,25 +90,45 @@ internal sealed class LaterCalls
         return calls;
     }
 
-    public static LaterCalls ReadAll(ref WireReader reader)
+    /// <summary>Reads the output of <see cref="WriteAll"/>, in the place of no calls.</summary>
+    public void ReadAll(ref WireReader reader, bool namesMaps)
     {
-        var all = new LaterCalls();
-        for (var left = reader.Count(7); left > 0; left--)
+        if (namesMaps)
         {
-            all.Set(reader.String(), Read(ref reader));
+            FailingCount = reader.Number();
+            rows.ReadMaps(ref reader);
+            return;
         }
 
-        return all;
+        using var loader = rows.Load(ref reader);
+        for (var left = reader.Count(7); left > 0; left--)
+        {
+            var key = TextKeys.Encode(reader.String());
+            if (Sort(Read(ref reader)) is [var first, ..] calls)
+            {
+                loader.Append(key, GetTime(first), Pack(calls));
+                FailingCount += CountFailing(calls);
+            }
+        }
+
+        loader.Finish();
     }
 
-    public void WriteAll(IBufferWriter<byte> output)
+    /// <summary>Writes the number of keys, and each one with its calls.</summary>
+    /// <param name="namesMaps">Whether the output is a head that has no calls, but the maps with them.</param>
+    public void WriteAll(IBufferWriter<byte> output, bool namesMaps)
     {
         var writer = new WireWriter();
-        writer.VarUInt((uint)_byKey.Count);
-        foreach (var (key, calls) in _byKey.All())
+        writer.VarUInt((ulong)(namesMaps ? FailingCount : rows.Count));
+        if (namesMaps)
         {
-            writer.String(key.Text);
-            Write(calls, writer);
+            rows.WriteMaps(writer, output);
+        }
+
+        foreach (var row in namesMaps ? [] : rows.List([]))
+        {
+            writer.Bytes(TextKeys.ToUtf8(row.Key).Span);
+            writer.Raw(row.Value.Span);
             SnapshotFormat.FlushPiece(writer, output);
         }
 
@@ -116,10 +136,10 @@ internal sealed class LaterCalls
     }
 
     /// <summary>Copies them in constant time.</summary>
-    public LaterCalls Copy() => new() { _byKey = _byKey.Copy(), _firsts = _firsts.Copy(), FailingCount = FailingCount, Bytes = Bytes };
+    public LaterCalls Copy() => new(rows.Copy()) { FailingCount = FailingCount };
 
-    /// <summary>Returns the calls of a key. Do not change the array.</summary>
-    public LaterCall[] Find(string key) => _byKey.Count > 0 && _byKey.TryGet(key, out var calls) ? calls : [];
+    /// <summary>Returns the calls of a key.</summary>
+    public LaterCall[] Find(string key) => rows.Count == 0 ? [] : Find(TextKeys.Encode(key));
 
     /// <summary>Returns the calls of a key as JSON.</summary>
     public Value Describe(string key)
@@ -141,26 +161,45 @@ internal sealed class LaterCalls
 
     /// <summary>Lists the first call of each key that has one due, the earliest first.</summary>
     public IEnumerable<(string Key, long Id)> FindDue(long nowMs) =>
-        _firsts.All().TakeWhile(first => first.Key.AtMs <= nowMs).Select(static first => (first.Key.Key.Text, first.Value));
+        rows.ListDue(nowMs).Select(due => (TextKeys.Decode(due.Key), Find(due.Key)[0].Id));
 
-    public void Set(string key, IEnumerable<LaterCall> calls)
+    public void Set(string key, LaterCall[] calls)
     {
-        if (_byKey.Count > 0 && _byKey.Remove(key, out var former))
+        var former = Find(key);
+        FailingCount += CountFailing(calls) - CountFailing(former);
+        if (Sort(calls) is [var first, ..] sorted)
         {
-            _firsts.Remove((former[0].AtMs, key));
-            FailingCount -= former.Count(static call => call.Failures > 0);
-            Bytes -= Measure(key, former);
+            rows.Set(TextKeys.Encode(key), GetTime(first), Pack(sorted));
         }
-
-        if (calls.OrderBy(static call => (call.AtMs, call.Id)).ToArray() is [var first, ..] sorted)
+        else if (former.Length > 0)
         {
-            _byKey.Set(key, sorted);
-            _firsts.Set((first.AtMs, key), first.Id);
-            FailingCount += sorted.Count(static call => call.Failures > 0);
-            Bytes += Measure(key, sorted);
+            rows.Remove(TextKeys.Encode(key));
         }
     }
 
-    private static long Measure(string key, LaterCall[] calls) =>
-        KeyBytes + TextBytes.Of(key) + calls.Sum(static call => CallBytes + call.Bytes);
+    private static LaterCall[] Sort(LaterCall[] calls) =>
+        calls.Length <= 1 ? calls : [.. calls.OrderBy(static call => (call.AtMs, call.Id))];
+
+    private static int CountFailing(LaterCall[] calls) => calls.Count(static call => call.Failures > 0);
+
+    private static long GetTime(LaterCall first) => Math.Max(first.AtMs, 1);
+
+    private static byte[] Pack(LaterCall[] calls)
+    {
+        var writer = WireWriter.Begin();
+        Write(calls, writer);
+        return writer.Finish();
+    }
+
+    private LaterCall[] Find(byte[] key)
+    {
+        if (!rows.TryGet(key, out var row))
+        {
+            return [];
+        }
+
+        // The arguments outlive the memory of the row.
+        var reader = new WireReader(row.Value.ToArray());
+        return Read(ref reader);
+    }
 }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
+using Csmr.Machines;
 using Csmr.Machines.Messages;
 using Csmr.States;
-using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Migrations;

@@ -37,6 +37,45 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         return answer;
     }
 
+    /// <inheritdoc cref="IMethodRunner.RunLocally"/>
+    public Outcome RunLocally(Invocation step, ReadOnlySpan<LocalEntity> entities, in ApplyContext entry, out IMethodChanges? changes)
+    {
+        changes = null;
+        if (type.FindStatic(step.Operation.Name) is not { } method || entities[^1].Position >= method.KeyAtPosition.Length)
+        {
+            return NamedCalls.Refuse(type.Definition.Name);
+        }
+
+        var taken = new TakenEntity?[method.KeyAtPosition.Length];
+        var bytes = 0L;
+        foreach (var (position, machine, key) in entities)
+        {
+            var entity = taken[position] = ((EntityMachine)machine).Steps.Take(key, entry);
+            bytes += entity.Stored?.Json.Length ?? 0;
+        }
+
+        if (bytes > EntitySteps.BytesMax)
+        {
+            return EntitySteps.TooManyBytes;
+        }
+
+        var home = taken[0]!;
+        var outcome = Compute(method, step, taken, entry, store.States.Revision, out var run);
+        if (run is null)
+        {
+            return outcome;
+        }
+
+        Compare(method, step, home, entry, outcome, run);
+        if (AreTooLarge(run.Changes.Sum(static change => change?.Bytes ?? 0), outcome.Fields))
+        {
+            return EntitySteps.TooManyBytes;
+        }
+
+        changes = new LocalChanges(run, home);
+        return outcome;
+    }
+
     /// <summary>OP6.</summary>
     private static bool AreTooLarge(long bytes, ReadOnlySpan<Value> others)
     {
@@ -60,8 +99,6 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             return EntitySteps.TooManyBytes;
         }
 
-        // The first call of a process reads the classes. That must not count as steps of this call.
-        _ = method.Code.Entities;
         var taken = new TakenEntity?[method.KeyAtPosition.Length];
         taken[0] = home;
         for (var i = 0; i < others.Length; i++)
@@ -69,6 +106,16 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             taken[i + 1] = others[i].IsNull ? null : TakenEntity.Read(others[i]);
         }
 
+        return Compute(method, step, taken, entry, revision, out changing);
+    }
+
+    private static Outcome Compute(
+        OperationMethod method, Invocation step, TakenEntity?[] taken, in ApplyContext entry, long revision, out OperationRun? changing)
+    {
+        changing = null;
+
+        // The first call of a process reads the classes. That must not count as steps of this call.
+        _ = method.Code.Entities;
         if (TryMigrate(method, taken, entry.Level) is { } failure)
         {
             return failure;
@@ -146,12 +193,16 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         if (!change.IsNull)
         {
             // A damaged change throws, and must leave the store as it was.
-            var read = EntityChange.Read(change);
-            store.IsStrict = store.RefusesLosses;
-            store.Store(key, read, timeMs);
+            Store(key, EntityChange.Read(change), timeMs);
         }
 
         return Outcome.Done(Value.Of(!change.IsNull));
+    }
+
+    private void Store(string key, EntityChange change, long timeMs)
+    {
+        store.IsStrict = store.RefusesLosses;
+        store.Store(key, change, timeMs);
     }
 
     private Outcome Run(OperationMethod method, Invocation step, in ApplyContext entry)
@@ -193,6 +244,22 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         if (run.Changes[0] is { } ownChange)
         {
             store.Store(own.Key, ownChange, own.TimeMs);
+        }
+    }
+
+    private sealed class LocalChanges(OperationRun run, TakenEntity home) : IMethodChanges
+    {
+        public void Store(in LocalEntity entity)
+        {
+            var steps = ((EntityMachine)entity.Machine).Steps;
+            if (entity.Position == 0)
+            {
+                steps.Commit(run, home);
+            }
+            else if (run.Changes[entity.Position] is { } change)
+            {
+                steps.Store(entity.Key, change, home.TimeMs);
+            }
         }
     }
 }

@@ -1,6 +1,8 @@
+using System.Text.Json;
 using Csmr.Machines.Messages;
 using Csmr.Machines.Rows;
 using Csmr.Services;
+using Csmr.UserCode.Shapes;
 
 namespace Csmr.UserCode.Rows;
 
@@ -16,4 +18,19 @@ public static class CheckpointRows
     /// <summary>Makes a reader. It throws <see cref="WireFormatException"/> if the items are of another machine.</summary>
     public static RowReader BeginExport(string machine, long atMs) =>
         ShippedMachines.Catalog.Find(machine) is IRowStore store ? store.BeginExport(atMs) : new ExportedRows().Read;
+
+    /// <summary>Lists the stored members of the class that a <see cref="Row.Class"/> describes; null if the text is damaged.</summary>
+    public static string[]? ListMembers(string described)
+    {
+        try
+        {
+            return PackedDescription.Unpack(described) is { } json
+                ? Array.ConvertAll(ClassDescription.Read(json).State.Members, static one => one.Name)
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 }

@@ -85,6 +85,9 @@ internal sealed class ShapeMaker(JsonSerializerOptions format, ExactState? state
         }
     }
 
+    private static Int128[]? ListNumbers(Type type, OrderedDictionary<string, string>? choices) =>
+        choices?.Keys.Select(name => Int128.Parse(Enum.Format(type, Enum.Parse(type, name), "D"), CultureInfo.InvariantCulture)).ToArray();
+
     private static OrderedDictionary<string, string>? ListParts(Type type, OrderedDictionary<string, string>? choices)
     {
         if (choices is null || !type.IsDefined(typeof(FlagsAttribute)))
@@ -117,6 +120,7 @@ internal sealed class ShapeMaker(JsonSerializerOptions format, ExactState? state
             Name = Name(member.PropertyType),
             Confirmed = Confirmations.Of(plain),
             Choices = choices,
+            Numbers = ListNumbers(plain, choices),
             Parts = ListParts(plain, choices),
         };
     }
@@ -147,6 +151,7 @@ internal sealed class ShapeMaker(JsonSerializerOptions format, ExactState? state
             Traits = FindTraits(type),
             Confirmed = Confirmations.Of(type),
             Choices = choices,
+            Numbers = ListNumbers(type, choices),
             Parts = ListParts(type, choices),
             Mark = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName,
         };

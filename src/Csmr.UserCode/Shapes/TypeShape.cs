@@ -38,6 +38,9 @@ internal sealed class TypeShape
     /// <summary>The JSON of each member of an enum, by its name.</summary>
     public OrderedDictionary<string, string>? Choices { get; init; }
 
+    /// <summary>The number of each of the <see cref="Choices"/>, in their order.</summary>
+    public Int128[]? Numbers { get; init; }
+
     /// <summary>For flags: the single flags that each member has, all by their JSON.</summary>
     public OrderedDictionary<string, string>? Parts { get; init; }
 

@@ -67,8 +67,7 @@ internal static class Arrivals
     public static bool StopsPurge(this Instance instance, string? parent) => instance.ExistsBelow(parent) && instance.IsAlive;
 
     /// <summary>Whether a start, a rewind or a termination of a child is still on its way. A purge must not pass it.</summary>
-    public static bool IsSendingToChildren(this Instance instance) => instance.State.Outbox.ListAfter(instance.Key, 0)
-        .TakeWhile(one => one.Sender == instance.Key)
+    public static bool IsSendingToChildren(this Instance instance) => instance.State.Outbox.ListOf(instance.Key)
         .Any(static one => one is { IsDead: false, Message.Method: EventTypes.Started or EventTypes.Rewound or EventTypes.Terminated });
 
     private static Outcome Do(Action<WorkflowEvent> take, WorkflowEvent arrived)
@@ -118,12 +117,24 @@ internal static class Arrivals
             instance.Upgrade();
         }
 
-        // WF3: tasks that the earlier execution has left behind still run.
-        instance.LeaveFamily();
-        instance.State.Remove(
-            instance.Key, (_, row) => row is not WorkRow { IsTask: true } && !(keepsChildren && row is ChildRow or InstanceRow));
+        if (instance.Exists)
+        {
+            instance.Clear(keepsChildren);
+        }
+
         instance.Begin(start, WorkflowStatus.Pending, instance.NowMs);
         return Changed;
+    }
+
+    // WF3: tasks that the earlier execution has left behind still run.
+    private static void Clear(this Instance instance, bool keepsChildren)
+    {
+        instance.LeaveFamily();
+        foreach (var table in Enum.GetValues<Table>())
+        {
+            instance.State.Remove(
+                instance.Key, table, row => row is not WorkRow { IsTask: true } && !(keepsChildren && row is ChildRow or InstanceRow));
+        }
     }
 
     private static Outcome Raise(this Instance instance, WorkflowEvent raised)

@@ -26,12 +26,14 @@ internal static class Family
     /// <summary>Makes the rows for the children of this execution. It reads the whole history.</summary>
     public static List<ChildRow> ListChildrenOfHistory(this Instance instance)
     {
-        var events = instance.Events.ToLookup(static one => one.Type);
+        var events = instance.Events
+            .Where(static one => one.Type is EventTypes.ChildStarted or EventTypes.ChildCompleted or EventTypes.ChildFailed)
+            .ToLookup(static one => one.Type, static one => (one.Id, one.Instance));
         var answered = events[EventTypes.ChildCompleted].Concat(events[EventTypes.ChildFailed]).Select(static one => one.Id).ToHashSet();
         return [.. events[EventTypes.ChildStarted].Select(ToRow)];
 
         // Below this level, an instance that has ended has dropped the results.
-        ChildRow ToRow(WorkflowEvent child) => new(
+        ChildRow ToRow((long? Id, string? Instance) child) => new(
             child.Instance!, instance.Row.Execution, child.Id!.Value, AwaitsResult: instance.IsAlive && !answered.Contains(child.Id));
     }
 

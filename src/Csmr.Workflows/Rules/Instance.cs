@@ -11,7 +11,7 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     public WorkflowState State => state;
 
     /// <summary>The level of its group.</summary>
-    public int Level { get; init; } = Replay.RunsWorkflows;
+    public int Level => state.Level;
 
     /// <summary>Whether the rules of <see cref="Replay.EndsWorkflows"/> count.</summary>
     public bool HasLevel10 => Level >= Replay.EndsWorkflows;
@@ -36,7 +36,7 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     public InstanceRow Row
     {
         get => state.FindInstance(key)!;
-        set => state.Set(new RowKey(key, Table.Instance, 0), value with { UpdatedAtMs = nowMs });
+        set => state.SetInstance(key, value with { UpdatedAtMs = nowMs });
     }
 
     public IEnumerable<(long Number, EventRow Row)> Inbox => state.List<EventRow>(key, Table.Inbox);
@@ -163,8 +163,9 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     {
         SetWork(WorkRow.TurnNumber, null);
         Append(new WorkflowEvent(EventTypes.Turn) { AtMs = atMs }.ToJson());
-        foreach (var (number, seen) in Inbox.TakeWhile(one => one.Number <= lastEvent).ToList())
+        foreach (var number in Inbox.Select(static one => one.Number).TakeWhile(number => number <= lastEvent).ToList())
         {
+            var seen = (EventRow)state.Find(new RowKey(key, Table.Inbox, number))!;
             state.Set(new RowKey(key, Table.Inbox, number), null);
             Row = Row with { Bytes = Row.Bytes - seen.Json.Length };
             Append(seen.Json);

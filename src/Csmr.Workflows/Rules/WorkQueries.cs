@@ -15,7 +15,7 @@ internal static class WorkQueries
     public static Outcome FindWork(this WorkflowState state, IReadOnlyList<WorkFilter> wanted, int limit)
     {
         var found =
-            from type in state.Indexes.ReadyTypes.Select(static pair => pair.Key)
+            from type in state.Indexes.ReadyTypes.Select(static ready => ready.Type)
             where wanted.Any(filter => filter.Accepts(type))
             from ready in state.Indexes.ListReady(type).Take(limit)
             orderby ready.Since
@@ -33,18 +33,19 @@ internal static class WorkQueries
         JsonBuilder[] stuckCount = indexes.StuckCount > 0 ? [Begin("stuck").Add("count", indexes.StuckCount)] : [];
         var stuck = indexes.Stuck.Take(StuckListedMax)
             .Select(rowKey => AddOpen(Begin("stuck-work"), rowKey.Key, (WorkRow)state.Find(rowKey)!));
-        var ready = indexes.ReadyTypes.Take(KeyLists.PageBytesMax / 2048).Select(pair => pair.Key.AddTo(Begin("work"))
-            .Add("count", pair.Value)
-            .Add("sinceMs", WorkflowState.ToTimeMs(indexes.ListReady(pair.Key).First().Since)));
+        var ready = indexes.ReadyTypes.Take(KeyLists.PageBytesMax / 2048).Select(one => one.Type.AddTo(Begin("work"))
+            .Add("count", one.Count)
+            .Add("sinceMs", WorkflowState.ToTimeMs(indexes.ListReady(one.Type).First().Since)));
         return ToPage([.. statuses, .. stuckCount, .. stuck, .. ready]);
     }
 
     /// <summary>Lists the turn and the tasks of an instance. Those with most failed takes come first.</summary>
-    public static Value ListOpenWork(this Instance instance) => ToList(instance.Work.Select(static one => one.Row)
-        .Where(static work => work.IsTask || work.Type.Kind == WorkKind.Turn)
-        .OrderByDescending(static work => work.Failed?.Count ?? 0)
+    public static Value ListOpenWork(this Instance instance) => ToList(instance.Work
+        .Where(static one => one.Row.IsTask || one.Row.Type.Kind == WorkKind.Turn)
+        .Select(static one => (one.Number, Failed: one.Row.Failed?.Count ?? 0))
+        .OrderByDescending(static one => one.Failed)
         .Take(OpenListedMax)
-        .Select(work => AddOpen(new JsonBuilder().BeginObject(), instance.Key, work)));
+        .Select(one => AddOpen(new JsonBuilder().BeginObject(), instance.Key, instance.FindWork(one.Number)!)));
 
     /// <summary>Lists the new raised events of a turn; null if the token is not that of the turn.</summary>
     public static Value ListRaisedOfTurn(this Instance instance, long token) =>

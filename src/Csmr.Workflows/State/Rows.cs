@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Csmr.Machines;
+using Csmr.Machines.RowMachines;
 using Csmr.Workflows.Events;
 
 namespace Csmr.Workflows.State;
@@ -27,6 +29,15 @@ internal enum Table : byte
 
 internal readonly record struct RowKey(string Key, Table Table, long Number) : IComparable<RowKey>
 {
+    /// <summary>The table and the number, at the end of a packed key.</summary>
+    public const int PlaceBytes = 1 + sizeof(long);
+
+    public static Table ReadTable(ReadOnlyMemory<byte> packed) => (Table)packed.Span[^PlaceBytes];
+
+    public static long ReadNumber(ReadOnlyMemory<byte> packed) => new SortKeyReader(packed[^sizeof(long)..]).Number();
+
+    public byte[] Pack() => RowState.BeginKey(Key).Byte((byte)Table).Number(Number).Finish();
+
     public int CompareTo(RowKey other) => string.CompareOrdinal(Key, other.Key) is not 0 and var byKey ? byKey
         : Table != other.Table ? (int)Table - (int)other.Table
         : Number.CompareTo(other.Number);
@@ -47,7 +58,20 @@ internal abstract record Row
         _ => throw new WireFormatException($"a workflow has no table {(int)table}"),
     };
 
+    public static Row Read(Table table, ReadOnlyMemory<byte> packed, int level)
+    {
+        var reader = new WireReader(packed);
+        return Read(table, ref reader, level);
+    }
+
     public abstract void Write(WireWriter writer);
+
+    public byte[] Pack()
+    {
+        var writer = WireWriter.Begin();
+        Write(writer);
+        return writer.Finish();
+    }
 
     protected static string? ReadOptional(ref WireReader reader) => reader.Bool() ? reader.String() : null;
 
@@ -76,7 +100,7 @@ internal abstract record Row
     {
         var first = reader.Byte();
         isExtended = level >= Replay.EndsWorkflows && first >= Extended;
-        var value = (TEnum)Enum.ToObject(typeof(TEnum), isExtended ? first - Extended : first);
+        var value = Unsafe.BitCast<byte, TEnum>(isExtended ? (byte)(first - Extended) : first);
         return Enum.IsDefined(value) ? value : throw new WireFormatException($"a workflow has an unknown {typeof(TEnum).Name}");
     }
 }

@@ -20,8 +20,8 @@ public sealed class GroupReplay
 
     private GroupReplay(GroupPlan group)
     {
-        (Group, _store) = (group, group.Machine is KvMachineType store ? new CountedStore(store) : null);
-        _machine = new ReplicatedMachine(_store ?? group.Machine, group.Settings, limits: null, group.Id, new CompositeLanguage())
+        (Group, _store) = (group, group.Shards[0].Machine is KvMachineType store ? new CountedStore(store) : null);
+        _machine = new ReplicatedMachine(_store ?? group.Shards[0].Machine, group.Shards[0].Settings, limits: null, group.Id, new CompositeLanguage())
         {
             RolledBack = RolledBack.Add,
         };
@@ -111,7 +111,7 @@ public sealed class GroupReplay
         }
 
         var reader = new WireReader(command.Invocation);
-        if (reply.Kind != CommandReplyKind.Executed || Invocation.Read(ref reader, Group.Machine.Definition) is not { } invocation)
+        if (reply.Kind != CommandReplyKind.Executed || Invocation.Read(ref reader, Group.Definition) is not { } invocation)
         {
             Repetitions++;
             return;

@@ -15,7 +15,7 @@ internal sealed class LoneGroup
 
     public LoneGroup(GroupPlan plan)
     {
-        Machine = new ReplicatedMachine(plan.Machine, plan.Settings, limits: null, plan.Id, new CompositeLanguage());
+        Machine = new ReplicatedMachine(plan.Shards[0].Machine, plan.Shards[0].Settings, limits: null, plan.Id, new CompositeLanguage());
         Id = plan.Id;
         Machine.Apply(Machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000_000, Raised)), null);
     }

@@ -23,8 +23,8 @@ public sealed class ProposalFuzzTests(ITestOutputHelper output)
     private const long StartMs = 1_000_000;
 
     private static readonly Plan Store = Plans.Store();
-    private static readonly GroupPlan Kv = Store.Groups.Single(static group => group.Service == "kv");
-    private static readonly GroupPlan Events = Store.Groups.Single(static group => group.Service == "events");
+    private static readonly GroupPlan Kv = Store.Groups.Single(static group => group.Shards[0].Service == "kv");
+    private static readonly GroupPlan Events = Store.Groups.Single(static group => group.Shards[0].Service == "events");
     private static readonly SessionId Session = new(1, 2);
 
     private readonly InputMutator _mutator = new(Samples(), []);
@@ -88,7 +88,7 @@ public sealed class ProposalFuzzTests(ITestOutputHelper output)
     /// <summary>A group that has executed one call and waits for the other group's word about a composite one.</summary>
     private static ReplicatedMachine Started(GroupPlan group)
     {
-        var machine = new ReplicatedMachine(group.Machine, group.Settings, new SessionLimits(), group.Id, new CompositeLanguage());
+        var machine = new ReplicatedMachine(group.Shards[0].Machine, group.Shards[0].Settings, new SessionLimits(), group.Id, new CompositeLanguage());
         Applied(machine, Batch(Single(1, "put", Value.Of("pear"), Value.OfJson("2"u8.ToArray()))), slot: 1);
         Assert.Equal(CommandReplyKind.Waiting, Replies(machine, Composite(2), slot: 2)[0].Kind);
         return machine;

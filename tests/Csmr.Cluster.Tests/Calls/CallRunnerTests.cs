@@ -45,7 +45,7 @@ public sealed class CallRunnerTests : IDisposable
         var leader = Scripted.Make<IPaxosLogGrain>(Answer);
         _services = new ServiceCollection().AddSingleton(Scripted.Make<IClusterMembershipService>((_, _) => snapshot)).BuildServiceProvider();
         var options = Options.Create(new GatewayOptions { StopGrace = TimeSpan.Zero });
-        var locations = new KnownLocations();
+        var locations = new KnownLocations(plan);
         _groups = new GroupClient(plan, new SiloMap(_services), Scripted.Make<IGrainFactory>((_, _) => leader), locations, options, TimeProvider.System, _ticker, _lifetime);
         _runner = new CallRunner(plan, _groups, locations, options, TimeProvider.System, new SiloLevelInMemory(), new GatewayStart());
     }

@@ -1,4 +1,6 @@
+using Csmr.Cluster.Tests.Troubles;
 using Csmr.Composition.Plans;
+using Csmr.Gateway.Console;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Calls.Changes;
 using Csmr.Grains.Routing;
@@ -52,6 +54,38 @@ public sealed class KnownProjectionTests : IDisposable
         silo.Host.Services.GetRequiredService<CallRunner>().Projections.Note(Blind);
 
         Assert.Equal("rows", Assert.Single(new ProjectionsFile(_place.Sub(file)).Read()).Name);
+    }
+
+    [Fact]
+    public void Name_OutlivesTheLag_AndMakesRoomForANewProjection()
+    {
+        new KnownProjections(_clock, FilePath).Note(Blind);
+        _clock.Advance(TimeSpan.FromDays(400));
+        var restarted = new KnownProjections(_clock, FilePath);
+        restarted.KeepName("mails");
+
+        Assert.Empty(restarted.List());
+        Assert.Equal(["mails", "rows"], new KnownProjections(_clock, FilePath).ListNames().Order(StringComparer.Ordinal));
+        Array.ForEach([.. Enumerable.Range(0, 99)], number => restarted.Note(Blind with { Name = $"p{number}" }));
+        Assert.Equal((99, "mails"), (restarted.List().Length, Assert.Single(restarted.ListNames())));
+    }
+
+    [Fact]
+    public async Task Name_SurvivesTheRestart_OfAGatewayWithoutADisk()
+    {
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
+        cluster.Get<CallRunner>().Projections.Note(Blind);
+        await Until.TrueAsync(
+            () => cluster.Plan.Nodes.All(node => cluster.ServicesOf(node).GetRequiredService<CallRunner>().Projections.ListNames() is [_]),
+            "each node has the name");
+
+        await cluster.StopSiloAsync("gateway");
+        await cluster.StartSiloAsync("gateway");
+        await cluster.UntilReadyAsync();
+
+        var servers = ConsoleAnswers.Servers(await cluster.Get<IClusterHistory>().GetReportsAsync(), showsNames: true);
+        Assert.Equal(["rows"], servers.FormerProjections);
+        Assert.Null(servers.Projections);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Csmr.Cluster.Tests.Clusters;
+using Csmr.Storage.Snapshots;
 using Csmr.TestKit;
 
 namespace Csmr.Cluster.Tests.Checkpoints;
@@ -21,6 +22,9 @@ public sealed class LongestAgeTests
             static settings => settings with { Retention = static kept => kept.EraseWithin = TimeSpan.FromSeconds(8) });
         await cluster.CallAsync("put", $$"""{"key": "ben", "value": "{{Kept}}"}""");
 
+        // A run waits for the snapshot that a witness has read in the run before it, and holds up the next run so long.
+        var limit = witnesses == 0 ? Until.Limit : Until.Limit + SnapshotStoreOptions.ReaderTime;
+
         // The second value comes after a run has ended.
         for (var round = 0; round < 2; round++)
         {
@@ -30,7 +34,8 @@ public sealed class LongestAgeTests
             await Until.TrueAsync(
                 () => Task.FromResult(Find(cluster, Gone).Length == 0),
                 "no file has the value",
-                () => Task.FromResult(string.Join(", ", Find(cluster, Gone))));
+                () => Task.FromResult(string.Join(", ", Find(cluster, Gone))),
+                limit);
         }
 
         await Task.WhenAll(cluster.Plan.Nodes.Select(cluster.KillSiloAsync));

@@ -64,7 +64,7 @@ public sealed class RetryAfterRestoreTests
         await CallAllAsync(cluster, "count", "atomic");
 
         // The keys return before the checkpoint, and only the spare group knows the calls in between.
-        var (home, spare) = (cluster.Plan.Groups.First(static group => group.Service == "store").Id, new GroupId("store.spare0"));
+        var (home, spare) = (cluster.Plan.Groups.First(static group => group.Shards[0].Service == "store").Id, new GroupId("store.spare0"));
         var moves = cluster.ServicesOf("gateway").GetRequiredService<IKeyMoves>();
         await DoneAsync(cluster, moves.Move(home, "a", "t", spare));
         await CallAllAsync(cluster, "add", "moved");

@@ -34,6 +34,7 @@ internal sealed class ClockedGateway : IDisposable
         var plan = _plan = SamplePlan.OfText(manifest, machines);
         _leaders = plan.Groups.ToDictionary(
             static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _, _) => { }), Clock));
+        Locations = new KnownLocations(plan);
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
         _groups = FakeReplicas.ClientOf(plan, Locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
         _runner = new CallRunner(plan, _groups, Locations, Options.Create(options), Clock, new SiloLevelInMemory(), Start);
@@ -41,7 +42,7 @@ internal sealed class ClockedGateway : IDisposable
 
     public WatchedClock Clock { get; } = new();
 
-    public KnownLocations Locations { get; } = new();
+    public KnownLocations Locations { get; }
 
     public GatewayStart Start { get; } = new();
 

@@ -21,8 +21,8 @@ internal static class Plans
             Groups = [log, kv],
             Operations =
             [
-                .. kv.Machine.Definition.Operations.Select(operation => Simple(kv, operation)),
-                .. log.Machine.Definition.Operations.Select(operation => Simple(log, operation)),
+                .. kv.Definition.Operations.Select(operation => Simple(kv, operation)),
+                .. log.Definition.Operations.Select(operation => Simple(log, operation)),
                 Record(kv, log, "record", Consistency.Independent),
                 Record(kv, log, "record-atomic", Consistency.Atomic),
                 Removed("wipe", "nothing is wiped here"),
@@ -81,9 +81,7 @@ internal static class Plans
         return new GroupPlan
         {
             Id = new GroupId(id),
-            Service = id,
-            Machine = type,
-            Settings = MachineSettings.Defaults(type.Definition),
+            Shards = [ChangedGroups.MakeShard(id, id, type)],
             Replicas = [.. Nodes.Select((node, index) => new ReplicaPlan(new ReplicaId(index), node, index >= Nodes.Length - witnesses))],
             F = 1,
             Durability = Durability.Fsync,
@@ -93,7 +91,7 @@ internal static class Plans
     private static OperationPlan Simple(GroupPlan group, OperationDefinition operation) => new()
     {
         Name = operation.Name,
-        Service = group.Service,
+        Service = group.Shards[0].Service,
         Summary = operation.Summary,
         Access = operation.Access,
         Parameters = operation.Parameters,
@@ -104,8 +102,8 @@ internal static class Plans
 
     private static OperationPlan Record(GroupPlan kv, GroupPlan log, string name, Consistency consistency)
     {
-        var put = kv.Machine.Definition.Find("put")!;
-        var append = log.Machine.Definition.Find("append")!;
+        var put = kv.Definition.Find("put")!;
+        var append = log.Definition.Find("append")!;
         var parameters = put.Parameters;
         return new OperationPlan
         {
@@ -143,7 +141,7 @@ internal static class Plans
     private static StepPlan StepOf(string id, GroupPlan group, OperationDefinition operation, IReadOnlyList<Expression> arguments) => new()
     {
         Id = id,
-        Service = group.Service,
+        Service = group.Shards[0].Service,
         Operation = operation,
         Arguments = arguments,
         Router = new SingleRouter(group.Id),

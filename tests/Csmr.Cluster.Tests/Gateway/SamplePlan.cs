@@ -1,3 +1,4 @@
+using Csmr.Cluster.Tests.Clusters;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
@@ -144,9 +145,7 @@ internal static class SamplePlan
         return new GroupPlan
         {
             Id = new GroupId(id),
-            Service = service,
-            Machine = type,
-            Settings = MachineSettings.Defaults(type.Definition),
+            Shards = [ChangedGroups.MakeShard(id, service, type)],
             Replicas = [.. Enumerable.Range(0, 3).Select(ordinal => new ReplicaPlan(new ReplicaId(ordinal), $"n{ordinal + 1}", ordinal == witness))],
             F = 1,
             Durability = durability,

@@ -90,6 +90,24 @@ public sealed class ChannelWaveTests
         Assert.Equal(1, await late.Received.Task);
     }
 
+    [Fact]
+    public async Task Batches_ForAReceiverWithTwoOpenDeliveries_GoTogether()
+    {
+        _one.Hold();
+        var batches = new List<ChannelBatch>();
+        for (var i = 0; i < 20; i++)
+        {
+            batches.Add(await SendAsync(_one, 1));
+        }
+
+        Assert.Equal([1, 1], _one.Sizes);
+        await DeliverAsync(_other);
+        _one.Answer();
+
+        await Task.WhenAll(batches.Select(static batch => batch.Received.Task)).WaitAsync(Until.Limit);
+        Assert.Equal([1, 1, 18], _one.Sizes);
+    }
+
     private async Task<ChannelBatch> SendAsync(Receiver to, int messages)
     {
         var batch = new ChannelBatch(to, [], messages);

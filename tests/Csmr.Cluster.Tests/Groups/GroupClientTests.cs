@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Cluster.Tests.Clusters;
 using Csmr.Composition.Plans;
 using Csmr.Grains;
 using Csmr.Grains.Groups;
@@ -20,7 +21,7 @@ public sealed class GroupClientTests : IDisposable
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
 
     private readonly Ticker _ticker = new(Options.Create(new ReplicaOptions()), TimeProvider.System);
-    private readonly KnownLocations _locations = new();
+    private readonly KnownLocations _locations = new(Plans.WithLook());
     private readonly Dictionary<GroupId, ScriptedLeader> _leaders = new() { [Kv] = new ScriptedLeader(), [Events] = new ScriptedLeader() };
     private readonly GroupClient _groups;
 

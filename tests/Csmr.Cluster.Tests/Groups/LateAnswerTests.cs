@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Csmr.Calls;
+using Csmr.Cluster.Tests.Clusters;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -101,6 +102,23 @@ public sealed class LateAnswerTests
     }
 
     [Fact]
+    public async Task Search_ReplicaAnswersLate_AsksItOnceAndTakesTheAnswer()
+    {
+        var replica = new LateReplica();
+        var leaders = FakeReplicas.FinderOf(
+            new GatewayOptions { TryTimeout = Limit, ProbeTimeout = Options.ProbeTimeout, ProbePause = Options.ProbePause }, replica);
+        for (var enough = Deadline.After(3 * Options.ProbeTimeout, TimeProvider.System); !enough.IsOver;)
+        {
+            Assert.Null(await leaders.FindAsync(Limit));
+        }
+
+        replica.Answer.SetResult(FakeReplica.Leading);
+
+        await Until.TrueAsync(() => leaders.Known is not null, "the late answer is taken", Limit);
+        Assert.Equal(1, replica.Questions);
+    }
+
+    [Fact]
     public void Leader_HasMuchToDoOrIsLate_AnswersHaveMoreTime()
     {
         var leader = new KnownLeader(
@@ -130,7 +148,7 @@ public sealed class LateAnswerTests
             "g",
             leaders,
             new GroupTime(TimeProvider.System),
-            new KnownLocations(),
+            new KnownLocations(Plans.WithLook()),
             new BatchScheduler(),
             Options,
             TimeProvider.System,
@@ -151,6 +169,19 @@ public sealed class LateAnswerTests
         },
         "the queue has come so far",
         Limit);
+
+    private sealed class LateReplica : FakeReplica
+    {
+        public TaskCompletionSource<ReplicaStatus> Answer { get; } = new();
+
+        public int Questions { get; private set; }
+
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest)
+        {
+            Questions++;
+            return Answer.Task;
+        }
+    }
 
     /// <summary>Answers what it was sent when it is told to.</summary>
     private sealed class BusyLeader : FakeReplica

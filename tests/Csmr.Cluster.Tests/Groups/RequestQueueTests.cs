@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Cluster.Tests.Clusters;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -146,7 +147,7 @@ public sealed class RequestQueueTests
             "g",
             FakeReplicas.FinderOf(new GatewayOptions(), leader),
             new GroupTime(TimeProvider.System),
-            new KnownLocations(),
+            new KnownLocations(Plans.WithLook()),
             scheduler,
             new GatewayOptions { TryTimeout = TimeSpan.FromSeconds(120), FlightsMax = 64 },
             TimeProvider.System,

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Csmr.Calls;
+using Csmr.Cluster.Tests.Clusters;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -23,7 +24,7 @@ public sealed class RequestQueueWalkTests
         var options = new GatewayOptions { TryTimeout = 2 * Limit, BatchCommandsMax = 4, WaitingMax = 16, WaitingBytesMax = 2_000 };
         var clock = TimeProvider.System;
         var leaders = FakeReplicas.FinderOf(new GatewayOptions(), _leader);
-        _queue = new("g", leaders, new GroupTime(clock), new KnownLocations(), new BatchScheduler(), options, clock, isRead: false);
+        _queue = new("g", leaders, new GroupTime(clock), new KnownLocations(Plans.WithLook()), new BatchScheduler(), options, clock, isRead: false);
     }
 
     [Theory]

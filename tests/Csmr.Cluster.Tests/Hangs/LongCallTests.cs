@@ -54,7 +54,7 @@ public sealed class LongCallTests : IDisposable
     {
         const string Manifest =
             "{apiVersion: csmr/v3, kind: Composition, metadata: {name: a}, services: {own: {machine: gated}}, expose: [own]}";
-        var replica = new ReplicatedMachine(_machine, SamplePlan.OfText(Manifest, _machine).Groups[0].Settings);
+        var replica = new ReplicatedMachine(_machine, SamplePlan.OfText(Manifest, _machine).Groups[0].Shards[0].Settings);
         var running = new RunningCalls();
         running.Watch(replica);
         var batch = PackReads("quick", "hang1", "hang2");

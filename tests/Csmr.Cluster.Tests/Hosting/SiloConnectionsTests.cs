@@ -101,6 +101,8 @@ public sealed class SiloConnectionsTests
 
         public Task AgreeAsync(Agreement agreement) => throw new NotSupportedException();
 
+        public Task<bool> NoteMoveAsync(string shard, string destination, MoveStage stage) => throw new NotSupportedException();
+
         public Task<bool> HasOpenedAsync(SiloAddress asker, bool hasOpened)
         {
             answering();

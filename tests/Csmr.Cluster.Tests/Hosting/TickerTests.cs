@@ -93,6 +93,52 @@ public sealed class TickerTests
         Task OnTurnAsync() => Task.Factory.StartNew(static () => { }, CancellationToken.None, TaskCreationOptions.None, turns.ExclusiveScheduler);
     }
 
+    [Theory]
+    [InlineData(64, 0, 24)]
+    [InlineData(64, 10, 12)]
+    [InlineData(64, 20, 6)]
+    [InlineData(32, 20, 12)]
+    [InlineData(16, 20, 24)]
+    public async Task AddTurns_OfManyDutiesEndLate_LeavesTicksOut_AndNoBeat(int duties, int delayMs, int turnsIn24Ticks)
+    {
+        using var ticker = Make();
+        var turns = new TaskFactory(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
+        var counts = new int[duties];
+        var beats = 0;
+        await turns.StartNew(AddDuties, TestContext.Current.CancellationToken);
+
+        for (var tick = 0; tick < 24; tick++)
+        {
+            await turns.StartNew(TickWhileBusy, TestContext.Current.CancellationToken);
+            await turns.StartNew(static () => { }, TestContext.Current.CancellationToken);
+        }
+
+        Assert.All(counts, count => Assert.Equal(turnsIn24Ticks, count));
+
+        for (var second = 0; second < 4; second++)
+        {
+            var before = beats;
+            _time.Late += TimeSpan.FromSeconds(2);
+            await turns.StartNew(TickWhileBusy, TestContext.Current.CancellationToken);
+            await turns.StartNew(() => Assert.Equal(before + 1, beats), TestContext.Current.CancellationToken);
+        }
+
+        void AddDuties()
+        {
+            ticker.AddTurns(() => beats++);
+            foreach (var duty in Enumerable.Range(0, duties))
+            {
+                ticker.AddTurns(() => counts[duty]++).IsAwake = true;
+            }
+        }
+
+        void TickWhileBusy()
+        {
+            _time.Fire();
+            _time.Late += TimeSpan.FromMilliseconds(delayMs);
+        }
+    }
+
     private Ticker Make(int beatSeconds = 1) => new(Options.Create(new ReplicaOptions { BeatSeconds = beatSeconds }), _time);
 
     private sealed class CountingTime : FakeTimeProvider
@@ -101,6 +147,11 @@ public sealed class TickerTests
 
         /// <summary>Calls the callback of the timer.</summary>
         public Action Fire { get; private set; } = static () => { };
+
+        /// <summary>Time that has passed for timestamps, and not for the timer.</summary>
+        public TimeSpan Late { get; set; }
+
+        public override long GetTimestamp() => base.GetTimestamp() + Late.Ticks;
 
         public void Tick(int count = 1)
         {

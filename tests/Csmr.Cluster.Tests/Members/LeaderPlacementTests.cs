@@ -19,7 +19,7 @@ public sealed class LeaderPlacementTests
     public async Task Leaders_ComeTogetherAgain_ExceptPinnedOnes()
     {
         var plan = Plans.Store();
-        plan = plan with { Groups = [.. plan.Groups, plan.Groups[0] with { Id = new GroupId("more") }, plan.Groups[0] with { Id = new GroupId("most") }] };
+        plan = plan with { Groups = [.. plan.Groups, plan.Groups[0].Rename("more"), plan.Groups[0].Rename("most")] };
         await using var cluster = await SiloCluster.StartAsync(plan, silo => silo.Services.Configure<ReplicaOptions>(static options =>
             (options.TickMs, options.ElectionTicksMin, options.ElectionTicksMax) = (5, 1000, 2000)));
         var preferred = await UntilOneLeaderAsync(cluster, "kv", "more", "most", "events");

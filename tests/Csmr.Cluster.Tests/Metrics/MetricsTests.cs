@@ -41,7 +41,10 @@ public sealed partial class MetricsTests
             """);
         plan = plan with { Groups = [.. flows.Groups, .. plan.Groups], Workflows = flows.Workflows };
         await using var cluster = await SiloCluster.StartAsync(
-            plan with { Groups = [.. plan.Groups, plan.Groups[^1] with { Id = new GroupId("kv.spare0"), IsSpare = true }, .. measured] },
+            plan with
+            {
+                Groups = [.. plan.Groups, plan.Groups[^1].Rename("kv.spare0").WithShard(static one => one with { IsSpare = true }), .. measured],
+            },
             static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));
 
         // These have metrics of their own.

@@ -87,7 +87,7 @@ public sealed class MoveTests
         await EndAsync(cluster, checkpoints.Create("moved", ["store"]));
         var refused = checkpoints.Restore("moved", services: null, key: null);
         await Until.TrueAsync(() => checkpoints.Jobs.Single(job => job.Id == refused.Id).State == JobState.Failed, "a restore is refused while keys are elsewhere");
-        Assert.Matches(@"^keys of group (\S+) were moved.*csmr move-keys \1 --into \1$", checkpoints.Jobs.Single(job => job.Id == refused.Id).Error);
+        Assert.Matches(@"^keys of group (\S+) were moved.*csmr move-keys \1 --into \1\. ", checkpoints.Jobs.Single(job => job.Id == refused.Id).Error);
         Assert.Contains("Move them back first", checkpoints.Jobs.Single(job => job.Id == refused.Id).Error, StringComparison.Ordinal);
 
         await MoveAsync(cluster, "store", from: null, to: null, "store");

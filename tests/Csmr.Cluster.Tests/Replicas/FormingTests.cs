@@ -20,7 +20,7 @@ public sealed class FormingTests
         });
         await cluster.StopSiloAsync("n3");
         var added = new GroupId("added");
-        cluster.Plan = plan with { Groups = [.. plan.Groups, plan.Groups[0] with { Id = added }] };
+        cluster.Plan = plan with { Groups = [.. plan.Groups, plan.Groups[0].Rename(added.Name)] };
         foreach (var silo in new[] { "n1", "n2", "gateway" })
         {
             await cluster.StopSiloAsync(silo);

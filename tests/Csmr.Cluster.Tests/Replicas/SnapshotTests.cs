@@ -174,7 +174,8 @@ public sealed class SnapshotTests
     public async Task Machine_ThatGivesNoSnapshot_IsReportedAndTheServiceGoesOn()
     {
         var plan = Plans.Store();
-        plan = plan with { Groups = [.. plan.Groups.Select(static group => group with { Machine = new UnwillingMachineType(group.Machine) })] };
+        var groups = plan.Groups.Select(static group => group.WithShard(static one => one with { Machine = new UnwillingMachineType(one.Machine) }));
+        plan = plan with { Groups = [.. groups] };
         var reports = new ReportLog();
         await using var cluster = await SiloCluster.StartAsync(plan, silo =>
         {

@@ -1,6 +1,7 @@
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Replicas.Tables;
+using Csmr.Replication.Paxos;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -87,6 +88,16 @@ public sealed class TablePlacementTests
         Assert.True(placement.MustLoadToDisk(B, 50));
         Assert.False(placement.MustLoadToDisk(C, 49));
         Assert.True(Place(StateOnDisk.Always).MustLoadToDisk(C, 1));
+    }
+
+    [Theory]
+    [InlineData(Levels.StoresWork - 1, false)]
+    [InlineData(Levels.StoresWork, true)]
+    public void Workflows_MoveOnlyWhenNoOlderServerCanComeBack(int level, bool moves)
+    {
+        var group = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
+
+        Assert.Equal(moves, Place(StateOnDisk.Always).Allows(group, new Csmr.Workflows.WorkflowMachineType().Definition));
     }
 
     private TablePlacement Place(StateOnDisk rule) => new(rule, _memory, groups: 1);

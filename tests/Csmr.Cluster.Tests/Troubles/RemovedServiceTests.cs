@@ -1,10 +1,12 @@
 using System.Net;
+using System.Text.Json;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Silos;
+using Csmr.Grains.Upgrades;
 using Csmr.Grains.Upkeep;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -33,6 +35,8 @@ public sealed class RemovedServiceTests
         Assert.Equal("cache on n2 n3", $"{removed.Service} on {string.Join(' ', removed.Servers)}");
         Assert.Contains("did you mean 'cache'", await RefuseAsync(cluster, "cach"), StringComparison.Ordinal);
         Assert.Contains(open.RequestId!, await RefuseAsync(cluster, "cache"), StringComparison.Ordinal);
+        var blocked = await cluster.EndAsync(cluster.Get<ICheckpoints>().Create(null, null));
+        Assert.EndsWith("csmr drop-service cache", blocked.Error, StringComparison.Ordinal);
         var dropped = await upkeep.DropAsync(["cache"], keepsInDoubt: true);
 
         Assert.Equal(["cache", "cache.spare0"], dropped.Groups);
@@ -47,6 +51,33 @@ public sealed class RemovedServiceTests
         Assert.Equal("null", await cluster.DoAsync("cache.get", new { key = "z" }));
         Assert.Equal("2", await cluster.DoAsync("both", new { key = "z" }));
         Assert.Equal("1", await cluster.DoAsync("cache.get", new { key = "z" }));
+    }
+
+    [Theory]
+    [InlineData("kv", "put", "get", """{"key": "a", "value": 1}""", """{"key": "a"}""")]
+    [InlineData("counter", "add", "get", """{"amount": 1}""", "{}", Traits = ["Long", "silos"])]
+    public async Task Checkpoint_FromTheMiddleOfARename_IsRestoredOnlyWithBothNames(
+        string machine, string write, string read, string written, string asked)
+    {
+        var fresh = $"fresh: {{machine: {machine}}}";
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Make($"old: {{machine: {machine}}}, {fresh}", "old, fresh"));
+        var bothEmpty = (await cluster.CheckpointAsync()).Checkpoint!;
+        await cluster.DoAsync($"old.{write}", JsonElement.Parse(written));
+        var middle = (await cluster.CheckpointAsync()).Checkpoint!;
+        Assert.Null(await RestoreAsync(middle, new() { ["old"] = "fresh" }));
+        var copied = (await cluster.CheckpointAsync()).Checkpoint!;
+        await RestartAsync(cluster, Make(fresh, "fresh"));
+
+        Assert.Contains("--service old=fresh", await RestoreAsync(middle, services: null), StringComparison.Ordinal);
+
+        Assert.Equal("1", await cluster.DoAsync(read, JsonElement.Parse(asked)));
+        Assert.Null(await RestoreAsync(middle, new() { ["old"] = "fresh" }));
+        Assert.Null(await RestoreAsync(bothEmpty, services: null));
+        Assert.Null(await RestoreAsync(copied, services: null));
+        Assert.Equal("1", await cluster.DoAsync(read, JsonElement.Parse(asked)));
+
+        async Task<string?> RestoreAsync(string checkpoint, Dictionary<string, string>? services) =>
+            (await cluster.EndAsync(cluster.Get<ICheckpoints>().Restore(checkpoint, services, null))).Error;
     }
 
     [Theory]
@@ -157,13 +188,19 @@ public sealed class RemovedServiceTests
         await cluster.UntilUpgradeAsync(static status => status is { IsFinished: true, Level: Levels.Floor });
         await cluster.DoAsync("both", new { key = "a" });
 
+        // The groups finish the call after its answer, and the read waits for that. A call that is stuck would hold the upgrade up.
+        Assert.Equal("1", await cluster.DoAsync("shop.get", new { key = "a" }));
+
         version = ProtocolVersion.OfThisProgram;
         await RestartAsync(cluster, WithoutCache);
         Assert.EndsWith("csmr upgrade finish", await RefuseAsync(cluster, "cache"), StringComparison.Ordinal);
         Assert.Equal(0, CountParked(cluster, "n2"));
 
+        UpgradeStatus upgrade = null!;
         await Until.TrueAsync(
-            async () => (await cluster.Upgrade.FinishAsync(TestContext.Current.CancellationToken)).IsFinished, "the upgrade is finished");
+            async () => (upgrade = await cluster.Upgrade.FinishAsync(TestContext.Current.CancellationToken)).IsFinished,
+            "the upgrade is finished",
+            () => Task.FromResult(string.Join("; ", upgrade.Obstacles)));
         await Until.TrueAsync(() => CountParked(cluster, "n2") > 0, "the group is parked");
     }
 

@@ -153,8 +153,8 @@ public sealed class ChangedManifestTests : IDisposable
               ranged: {partition: {by: {put: key}, ranges: [{to: n, service: noted}, {from: n, service: two}]}}
             expose: [ranged]
             """);
-        Assert.Equal(["[..n)"], plan.Group(new GroupId("one"))!.Keys);
-        Assert.Empty(plan.Group(new GroupId("events"))!.Keys);
+        Assert.Equal(["[..n)"], plan.Group(new GroupId("one"))!.Shards[0].Keys);
+        Assert.Empty(plan.Group(new GroupId("events"))!.Shards[0].Keys);
     }
 
     /// <summary>The first thing that a person wants to know, before what else differs.</summary>

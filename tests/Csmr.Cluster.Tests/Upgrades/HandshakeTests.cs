@@ -47,7 +47,7 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
         await cluster.StopSiloAsync("n3");
         var other = cluster.Plan with
         {
-            Groups = [.. cluster.Plan.Groups.Select(static group => group.Id.Name == "events" ? group with { Settings = Limited(group.Machine.Definition) } : group)],
+            Groups = [.. cluster.Plan.Groups.Select(static group => group.Id.Name == "events" ? group.WithShard(static one => one with { Settings = Limited(one.Definition) }) : group)],
         };
 
         // By what it keeps beside its data: also where no other silo runs.
@@ -69,10 +69,10 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var events = cluster.Plan.Groups.First(static group => group.Id.Name == "events");
         var plan = cluster.Plan;
-        foreach (var settings in new[] { Limited(events.Machine.Definition), events.Settings })
+        foreach (var settings in new[] { Limited(events.Definition), events.Shards[0].Settings })
         {
             await cluster.StopSiloAsync("n3");
-            cluster.Plan = plan with { Groups = [.. plan.Groups, events with { Id = new GroupId("more"), Service = "more", Settings = settings }] };
+            cluster.Plan = plan with { Groups = [.. plan.Groups, events.Rename("more").WithShard(one => one with { Settings = settings })] };
             await cluster.StartSiloAsync("n3");
             await cluster.UntilEveryReplicaFollowsAsync("events");
         }
@@ -83,7 +83,7 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
     {
         var cluster = healthy.Cluster;
         var type = ShippedMachines.Catalog.Find("counter")!;
-        var more = cluster.Plan.Groups[0] with { Id = new GroupId("more"), Machine = type, Settings = MachineSettings.Defaults(type.Definition) };
+        var more = cluster.Plan.Groups[0].Rename("more").WithShard(_ => ChangedGroups.MakeShard("more", "more", type));
         await using var newer = SiloNode.Open(cluster.SettingsOf("newer") with { Plan = cluster.Plan with { Groups = [.. cluster.Plan.Groups, more] } });
         await newer.StartAsync(TestContext.Current.CancellationToken);
         await AssertServesAsync(cluster);

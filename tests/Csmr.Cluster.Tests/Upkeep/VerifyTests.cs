@@ -62,7 +62,7 @@ public sealed class VerifyTests
     public async Task WrongReplica_ThatIsNotRepaired_GetsNoLeadershipWhenLeadersGather()
     {
         await using var cluster =
-            await _machines.StartAsync(_plan with { Groups = [.. _plan.Groups, _plan.Groups[0] with { Id = new("more") }] });
+            await _machines.StartAsync(_plan with { Groups = [.. _plan.Groups, _plan.Groups[0].Rename("more")] });
         await using var rest = await RestHost.OverAsync(cluster);
         foreach (var group in (string[])["events", "more"])
         {

@@ -19,7 +19,7 @@ internal sealed class WatchedMachines
         silo => silo with
         {
             SnapshotJournalBytes = 64 << 10,
-            Plan = plan with { Groups = [.. plan.Groups.Select(group => group with { Machine = new Watched(this, silo.Name, group) })] },
+            Plan = plan with { Groups = [.. plan.Groups.Select(group => group.WithShard(one => one with { Machine = new Watched(this, silo.Name, group) }))] },
         },
         silo => silo.AddOutgoingGrainCallFilter(call => Filter(call)).Services
             .Configure<ReplicaOptions>(options => configure?.Invoke(options))
@@ -28,7 +28,7 @@ internal sealed class WatchedMachines
     // No call is under way, so the replica does not use its machine now.
     public void Corrupt(string node, string group, string operation, params Value[] arguments)
     {
-        var definition = _machines.First(made => made.Group.Id.Name == group).Group.Machine.Definition.Find(operation)!;
+        var definition = _machines.First(made => made.Group.Id.Name == group).Group.Definition.Find(operation)!;
         var invocation = new Invocation(definition, [.. arguments, .. new Value[definition.Parameters.Count - arguments.Length]]);
         foreach (var (_, _, machine) in _machines.Where(made => made.Node == node && made.Group.Id.Name == group))
         {
@@ -38,11 +38,11 @@ internal sealed class WatchedMachines
 
     private sealed class Watched(WatchedMachines all, string node, GroupPlan group) : IStateMachineType
     {
-        public MachineDefinition Definition => group.Machine.Definition;
+        public MachineDefinition Definition => group.Definition;
 
         public IStateMachine Create(MachineSettings settings)
         {
-            var machine = group.Machine.Create(settings);
+            var machine = group.Shards[0].Machine.Create(settings);
             all._machines.Enqueue((node, group, machine));
             return machine;
         }

@@ -16,7 +16,11 @@ public sealed class ConfiguredQueueTests : ClockedCluster
         var now = Read(Manifest.Replace("settings: {attemptsMax: 4}", changed, StringComparison.Ordinal));
         Assert.EndsWith(advice, Read(Manifest).Advise(now), StringComparison.Ordinal);
 
-        static GroupProperties Read(string manifest) => GroupProperties.FromPlan(SamplePlan.OfText(manifest).Group(new GroupId("jobs"))!);
+        static GroupProperties Read(string manifest)
+        {
+            var group = SamplePlan.OfText(manifest).Group(new GroupId("jobs"))!;
+            return GroupProperties.FromPlan(group, group.Shards[0]);
+        }
     }
 
     [Fact]

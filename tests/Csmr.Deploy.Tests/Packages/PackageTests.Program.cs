@@ -66,7 +66,8 @@ public sealed partial class PackageTests
         using var solution = new TemplateSolution(feed);
         await solution.CreateAsync();
         solution.Write("Bank/Program.cs", TwoPrograms);
-        solution.Edit("Bank/csmr.yaml", "services:", "nodes: [n1]\ndefaults: {f: 0}\nservices:\n  lamps: {machine: lamp}");
+        solution.Edit("Bank/csmr.yaml", "defaults: {", "nodes: [n1]\ndefaults: {f: 0, ");
+        solution.Edit("Bank/csmr.yaml", "services:", "services:\n  lamps: {machine: lamp}");
         solution.Edit("Bank/csmr.yaml", "accounts, jobs]", "accounts, jobs, lamps]");
         solution.Write("Bank/appsettings.Staging.json", """{"Urls": "http://127.0.0.1:0", "Provider": {"Url": "from-a-file"}}""");
         await solution.PublishAsync();

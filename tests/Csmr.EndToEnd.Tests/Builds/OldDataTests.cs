@@ -46,7 +46,7 @@ public sealed class OldDataTests
         await RollOutAsync(cluster, Write($"long _rate = 21; {Stores}", "_rate"));
         await RequireRefusalAsync(cluster, Lack, "checkpoint", "restore", "lacking", "--yes");
         await cluster.CsmrAsync("checkpoint", "restore", "stored", "--yes");
-        await RequireRefusalAsync(cluster, Lack, "import", "bills", cluster.Sub("lacking.csv"), "--replace", "--reset-missing");
+        await RequireRefusalAsync(cluster, Lack, "import", "bills", cluster.Sub("lacking.csv"), "--replace");
         await RequireRefusalAsync(cluster, Lack, "import", "bills", cluster.Sub("lacking.jsonl"), "--replace");
         await cluster.CsmrAsync("export", "bills", cluster.Sub("stored.csv"));
         await cluster.CsmrAsync("import", "bills", cluster.Sub("stored.csv"), "--replace");
@@ -58,6 +58,26 @@ public sealed class OldDataTests
         await using var check = ServerProcess.StartCli(["check", cluster.Sub("check.yaml"), "--against", file]);
         Assert.Equal(1, await check.WaitForExitAsync(DataCluster.Limit));
         Assert.Contains($"bills, key 'old': {Lack}", check.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task ChangedInitializer_IsRefused_IfOnlyAMovedEntityLacksTheMember()
+    {
+        var withSpare = Manifest.Replace("partitions: {hash: {buckets: 4, groups: 2}}", "spares: 1", StringComparison.Ordinal);
+        await using var cluster = await DataCluster.StartAsync(withSpare, Write("", "0"));
+        await CallAsync(cluster, "issue");
+        await RollOutAsync(cluster, Write("long _rate = 19;", "_rate"));
+        await cluster.CsmrAsync("move-keys", "bills", "--into", "bills.spare0");
+
+        await cluster.RollOutAsync(Write("long _rate = 21;", "_rate"));
+
+        await cluster.AwaitStatusAsync(static (_, status) => status.Contains($"key 'old': {Lack}", StringComparison.Ordinal));
+        Assert.Equal(119, await CallAsync(cluster, "total"));
+        await RequireRefusalAsync(cluster, "Finish or undo the rollout first", "move-keys", "bills", "--into", "bills");
+        Assert.Equal(119, await CallAsync(cluster, "total"));
+        await RollOutAsync(cluster, Write("long _rate = 21; [Migration(1)] void Keep(long rate = 19) => _rate = rate;", "_rate"));
+        await cluster.CsmrAsync("move-keys", "bills", "--into", "bills");
+        Assert.Equal(119, await CallAsync(cluster, "total"));
     }
 
     private static string Write(string members, string rate) => $$"""

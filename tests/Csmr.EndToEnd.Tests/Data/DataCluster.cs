@@ -19,7 +19,8 @@ internal sealed class DataCluster(TemporaryDirectory place, ServerCluster server
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static async Task<DataCluster> StartAsync(string manifest, string source, Action<ServerClusterOptions>? change = null)
+    public static async Task<DataCluster> StartAsync(
+        string manifest, string source, Action<ServerClusterOptions>? change = null, Func<ServerClusterOptions, Task>? prepare = null)
     {
         var place = new TemporaryDirectory();
         var options = new ServerClusterOptions
@@ -36,6 +37,7 @@ internal sealed class DataCluster(TemporaryDirectory place, ServerCluster server
         options.KeepOnDisk("n1");
         options.KeepOnDisk("n2");
         change?.Invoke(options);
+        await (prepare?.Invoke(options) ?? Task.CompletedTask);
 
         // An older server loads only entities that are compiled for its release.
         var older = options.Belongings.OfType<ReleasedServer>().SingleOrDefault();

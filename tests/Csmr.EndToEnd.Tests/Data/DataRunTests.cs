@@ -7,7 +7,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Csmr.EndToEnd.Tests.Data;
 
-/// <summary>A migration, an import and a projection together, on real servers and a real PostgreSQL.</summary>
+/// <summary>A migration, an import and a projection together, in a shared group, on real servers and a real PostgreSQL.</summary>
 [Collection(AloneCollection.Name)]
 [Trait("Long", "surroundings")]
 public sealed class DataRunTests
@@ -19,8 +19,10 @@ public sealed class DataRunTests
         apiVersion: csmr/v3
         kind: Composition
         metadata: {name: bank}
+        defaults: {group: entities}
         services:
           purses: {machine: purse, partitions: {hash: {buckets: 16, groups: 2}}}
+          others: {machine: purse}
         expose: [purses]
         changes: [purses]
         """;
@@ -68,7 +70,7 @@ public sealed class DataRunTests
         await cluster.RollOutAsync(InCents);
         await postgres.StartAgainAsync();
         await cluster.CsmrAsync("move-keys", "purses.0", "--into", "purses.1");
-        await cluster.KillAndStartAsync((await cluster.Servers.LeaderOfAsync("purses.1", Cancellation))!.Name);
+        await cluster.KillAndStartAsync((await cluster.Servers.LeaderOfAsync("entities.1", Cancellation))!.Name);
         await first.StopAsync(Cancellation);
         await cluster.CsmrAsync("move-keys", "purses.0", "--into", "purses.0");
         await stop.CancelAsync();
@@ -129,7 +131,7 @@ public sealed class DataRunTests
         }
 
         var resuming = _cluster.CsmrAsync("import", "purses", file);
-        await _cluster.KillAndStartAsync((await _cluster.Servers.LeaderOfAsync("purses.0", Cancellation))!.Name);
+        await _cluster.KillAndStartAsync((await _cluster.Servers.LeaderOfAsync("entities.0", Cancellation))!.Name);
         Assert.Contains($"{Rows} rows", await resuming);
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Csmr.Chaos.Upgrades;
@@ -19,6 +20,9 @@ public sealed class LargeCallTests(ITestOutputHelper output)
     // A call is in the journal of its lead, and its shares are in those of the other groups. Small messages come on top.
     private const int JournalBytesPerByte = 4;
 
+    // On a busy machine, a part of a call is written again after a time-out or an election. A copy for each group would be far more.
+    private const int JournalBytesPerByteWithRepeats = 12;
+
     private const string Notes = """
         [Creates, Entity] public sealed class Note
         {
@@ -34,6 +38,8 @@ public sealed class LargeCallTests(ITestOutputHelper output)
             }
         }
         """;
+
+    private static readonly string[] RepeatCounters = ["csmr_group_leader_changes_total", "csmr_group_tries_failed_total"];
 
     private DataCluster _cluster = null!;
 
@@ -170,6 +176,7 @@ public sealed class LargeCallTests(ITestOutputHelper output)
         return _cluster = await DataCluster.StartAsync(manifest, Notes, options =>
         {
             options.SnapshotJournalMib = 256;
+            options.ReplicasServeHttp = true;
             foreach (var name in options.ReplicaNames.Concat(options.GatewayNames))
             {
                 options.Change(name, static _ => new Place().With("DOTNET_GCHeapHardLimit", HeapLimit).With("CSMR_BODY_KIB", "4096"));
@@ -239,11 +246,22 @@ public sealed class LargeCallTests(ITestOutputHelper output)
     private async Task RequireLittleJournalAsync(string name, long bytes, Func<Task> call)
     {
         var before = _cluster.Servers.Replicas.SelectMany(static server => MeasureSegments(server.Directory)).ToDictionary();
+        var repeatsBefore = await CountRepeatsAsync();
         await call();
         var written = _cluster.Servers.Replicas.Max(server =>
             MeasureSegments(server.Directory).Sum(segment => segment.Value - before.GetValueOrDefault(segment.Key)));
-        output.WriteLine($"{name}: {written} bytes of journal");
-        Assert.InRange(written, bytes / 2, JournalBytesPerByte * bytes);
+        var repeats = await CountRepeatsAsync() - repeatsBefore;
+        output.WriteLine($"{name}: {written} bytes of journal, {repeats} elections and repeated batches");
+        Assert.InRange(written, bytes / 2, Math.Min(JournalBytesPerByte + repeats, JournalBytesPerByteWithRepeats) * bytes);
+    }
+
+    private async Task<long> CountRepeatsAsync()
+    {
+        var pages = await Task.WhenAll(
+            _cluster.Servers.Members.Select(static one => one.Process!.Http.GetStringAsync(new Uri(one.Url!, "/metrics"), Cancellation)));
+        return pages.SelectMany(static page => page.Split('\n'))
+            .Where(static line => RepeatCounters.Any(name => line.StartsWith(name, StringComparison.Ordinal)))
+            .Sum(static line => long.Parse(line[(line.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture));
     }
 
     private static Dictionary<string, long> MeasureSegments(string directory)

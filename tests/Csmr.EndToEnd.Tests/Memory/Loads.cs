@@ -97,53 +97,11 @@ internal sealed partial class Loads(SmallCluster cluster, Random random, Action<
         }
     }
 
-    /// <summary>Keys on disk get expiry times, which stay in memory.</summary>
-    public async Task ExpireKeysAsync()
+    /// <summary>A machine that stays in memory is filled.</summary>
+    public Task FillRegistryAsync()
     {
-        const int KeysInCall = 256;
-        var chars = Draw("chars of a key", 900, 1000);
-        var keys = (int)(FloodBytes * 2 / 3 / (2 * chars)) / KeysInCall * KeysInCall;
-        var seconds = Draw("seconds to live", 3600, 86_400);
-        await RunAsync(keys / KeysInCall, clients: 4, call => cluster.RequireAsync(
-            "kvs/put-many", new { items = Enumerable.Range(call * KeysInCall, KeysInCall).Select(key => new { key = Name(key), value = 1 }) }));
-
-        await FloodAsync("kvs/touch", FloodBytes / keys, key => new { key = Name(key), ttlSeconds = seconds }, "expiry times");
-        await cluster.RequireAsync("kvs/delete", new { key = Name(0) });
-
-        string Name(int key) => $"{key:D8}".PadRight(chars, 'k');
-    }
-
-    /// <summary>Each machine that stays in memory is filled, one after the other.</summary>
-    public async Task FillMachinesAsync()
-    {
-        var body = new string('b', Draw("chars of a body", 30_000, 60_000));
-        (string Operation, Func<int, object> Arguments, string Use)[] floods =
-        [
-            ("queues/enqueue", call => new { queue = $"q{call % 7}", body }, "jobs"),
-            ("registrys/register", call => new { key = $"r{call}", value = body, leaseSeconds = 3600 }, "leases"),
-            ("schedules/schedule", call => new { queue = "q", name = $"s{call}", cron = "0 0 1 1 *", body }, "schedules"),
-            ("workflows/start-workflow", call => new { key = $"w{call}", name = "Wait", input = body }, "workflows"),
-            ("pages/remind", call => new { key = $"r{call}", chars = body.Length }, "later calls"),
-            ("pages/tell", call => new { key = $"t{call}", chars = body.Length }, "later calls"),
-        ];
-        random.Shuffle(floods.AsSpan(..5));
-
-        // If other services are full first, the queues take only a few jobs.
-        await cluster.RequireAsync("queues/enqueue", new { queue = "q0", body });
-        foreach (var (operation, arguments, use) in floods)
-        {
-            await FloodAsync(operation, body.Length, arguments, use);
-        }
-
-        var job = await cluster.RequireAsync("queues/take", new { queue = "q0" });
-        await cluster.RequireAsync("queues/complete", new { queue = "q0", job = job.GetProperty("result"), token = job.GetProperty("token") });
-    }
-
-    /// <summary>Messages wait, because their receiver fails.</summary>
-    public Task FillOutboxesAsync()
-    {
-        var chars = Draw("chars of a message", 30_000, 60_000);
-        return FloodAsync("pages/tell", chars, call => new { key = $"t{call}", chars }, "waiting messages");
+        var value = new string('b', Draw("chars of a value", 30_000, 60_000));
+        return FloodAsync("registrys/register", value.Length, call => new { key = $"r{call}", value, leaseSeconds = 3600 }, "leases");
     }
 
     /// <summary>Many clients send large bodies at once.</summary>

@@ -29,6 +29,7 @@ internal sealed class SmallCluster : IAsyncDisposable
             public string Render(int chars) { Views++; return new string('r', chars); }
             [Read] public int CountViews() => Views;
             public void Remind(EntityContext context, int chars) => context.CallLater(nameof(Note), TimeSpan.FromDays(1), new string('r', chars));
+            public int Forget(EntityContext context, int chars) => context.CancelCalls(nameof(Note), new string('r', chars));
             public void Tell(EntityContext context, int chars) => context.Send<Wall>("wall", nameof(Wall.Fail), new string('t', chars));
             public void Greet(EntityContext context, int pages)
             {
@@ -165,6 +166,8 @@ internal sealed class SmallCluster : IAsyncDisposable
         Assert.True(answer.IsDone, $"{operation}: {answer.Body}\n{_cluster.Servers.Tails()}");
         return answer.Body;
     }
+
+    public Task<JsonElement> GetAsync(string route) => _http.GetFromJsonAsync<JsonElement>(route, Cancellation);
 
     /// <summary>Requires that no replica has stopped since its server has started.</summary>
     public void RequireRunning()

@@ -38,16 +38,22 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     public Task KeptAnswers_RefuseOnlyFurtherKeys() => RunAsync(2, 32, static loads => loads.KeepAnswersAsync());
 
     [Fact]
-    public Task ExpiryTimes_RefuseOnlyTheirStore() => RunAsync(1, 1, static loads => loads.ExpireKeysAsync());
+    public Task ExpiryTimes_MoveToDisk() => RunAsync(1, 1, static loads => loads.ExpireKeysAsync());
 
     [Fact]
-    public Task WaitingMessages_RefuseOnlyTheirSenders() => RunAsync(4, 16, static loads => loads.FillOutboxesAsync());
+    public Task Workflows_MoveToDisk() => RunAsync(1, 4, static loads => loads.StartWorkflowsAsync());
 
     [Fact]
-    public Task Server_ThatAllMachinesHaveFilled_TakesEachKindOfCall() => RunAsync(1, 8, static async loads =>
+    public Task JobsAndSchedules_MoveToDisk() => RunAsync(1, 1, static loads => loads.AddJobsAndSchedulesAsync());
+
+    [Fact]
+    public Task LaterCallsAndMessages_MoveToDisk() => RunAsync(6, 16, static loads => loads.AddLaterCallsAndMessagesAsync());
+
+    [Fact]
+    public Task Server_ThatLeasesHaveFilled_TakesEachKindOfCall() => RunAsync(1, 8, static async loads =>
     {
         await loads.CallAllOperationsAsync();
-        await loads.FillMachinesAsync();
+        await loads.FillRegistryAsync();
         await loads.SendLargeBodiesAsync();
         await loads.CallAllOperationsAsync();
     });

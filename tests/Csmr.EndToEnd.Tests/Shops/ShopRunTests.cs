@@ -19,14 +19,16 @@ public sealed class ShopRunTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Shop_UnderKillsMovesANewBuildAndARestore_HasAllItsMoneyStockAndMessages()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Shop_UnderKillsMovesANewBuildAndARestore_HasAllItsMoneyStockAndMessages(bool isShared)
     {
         using var place = new TemporaryDirectory();
         SourceAssembly.Write(place.Sub("Entities.dll"), ShopSource.First);
         var options = new ServerClusterOptions
         {
-            Manifest = static _ => ShopSource.Manifest,
+            Manifest = _ => isShared ? ShopSource.SharedManifest : ShopSource.Manifest,
             Directory = place.Path,
             Gateways = 1,
             IsArchived = false,
@@ -41,12 +43,12 @@ public sealed class ShopRunTests(ITestOutputHelper output)
 
         using var stop = new CancellationTokenSource();
         _buying = [.. Enumerable.Range(0, ShopCustomers.Count).Select(number => BuyAsync(number, stop.Token))];
-        await MoveKeysAsync(into: 1);
-        await KillAsync((await cluster.LeaderOfAsync("orders.1", Cancellation))!);
+        await MoveKeysAsync(into: 1, isShared);
+        await KillAsync((await cluster.LeaderOfAsync(isShared ? "entities.1" : "orders.1", Cancellation))!);
         var before = _customers.Rounds;
         await CsmrAsync("checkpoint", "create", "busy");
         var after = _customers.Rounds + ShopCustomers.Count;
-        await MoveKeysAsync(into: 0);
+        await MoveKeysAsync(into: 0, isShared);
         await ChangeBuildAsync(place.Sub("Entities.dll"));
         await stop.CancelAsync();
         await Task.WhenAll(_buying);
@@ -60,10 +62,16 @@ public sealed class ShopRunTests(ITestOutputHelper output)
         output.WriteLine($"{_customers.Rounds} rounds, {before} of them before the checkpoint");
     }
 
-    private async Task MoveKeysAsync(int into)
+    private async Task MoveKeysAsync(int into, bool isShared)
     {
         await WaitForRoundsAsync();
         await CsmrAsync("move-keys", "orders.0", "--into", $"orders.{into}", "--from", "5");
+        if (isShared)
+        {
+            // The keys of all classes have moved.
+            return;
+        }
+
         await CsmrAsync("move-keys", "accounts.0", "--into", $"accounts.{into}");
         await CsmrAsync("move-keys", "accounts.1", "--into", $"accounts.{1 - into}");
     }

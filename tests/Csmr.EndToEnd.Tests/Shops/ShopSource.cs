@@ -12,9 +12,19 @@ internal static class ShopSource
         public sealed record Parcel(string Customer, string Item, int Count, string? Order);
         """;
 
+    private const string Partitions = "partitions: {hash: {buckets: 64, groups: 2}}";
+
     private static readonly string[] Files = ["Account.cs", "Stock.cs", "CustomerOrder.cs", "Checkout.cs"];
 
-    public static string Manifest => $"{Read("csmr.yaml")}assemblies: [Entities.dll]\n";
+    /// <summary>The shop's manifest with groups for each class, and with partitions. Operations span groups, and keys can move.</summary>
+    public static string Manifest => $"{Read("csmr.yaml")}assemblies: [Entities.dll]\n"
+        .Replace("defaults: {group: entities}", "", StringComparison.Ordinal)
+        .Replace("machine: account", $"machine: account, {Partitions}", StringComparison.Ordinal)
+        .Replace("machine: order", $"machine: order, {Partitions}", StringComparison.Ordinal);
+
+    /// <summary>The shop's manifest with two partitions of its shared group.</summary>
+    public static string SharedManifest => $"{Read("csmr.yaml")}assemblies: [Entities.dll]\n"
+        .Replace("machine: account", $"machine: account, {Partitions}", StringComparison.Ordinal);
 
     public static string First => Head + string.Concat(Files.Select(static file => Read(file).Split("namespace Shop;")[1]));
 

@@ -226,7 +226,12 @@ public sealed class Build : IBuild
         {
             var found = plan.Group(new GroupId(group))!;
             var limits = isSmall ? new SessionLimits { ResultsMax = 60, PendingMax = 4, RetentionMsMax = 200_000 } : null;
-            var machine = new ReplicatedMachine(found.Machine, found.Settings, limits, found.Id, new CompositeLanguage());
+#if RELEASED_964F2BB || RELEASED_FD464E0 || RELEASED_6D02EB8 || RELEASED_3D05524
+            var shard = found;
+#else
+            var shard = found.Shards[0];
+#endif
+            var machine = new ReplicatedMachine(shard.Machine, shard.Settings, limits, found.Id, new CompositeLanguage());
             if (snapshot is not null)
             {
                 machine.Restore(snapshot);
@@ -287,6 +292,8 @@ public sealed class Build : IBuild
 
         public KeyLocation Find(GroupId home, string key) =>
             _homes.GetValueOrDefault(home, KeyRangeMap.Empty).Find(key) is { } stay ? new KeyLocation(home, stay.Group, stay.Epoch) : KeyLocation.ForUnmoved(home);
+
+        public KeyLocation FindFirst(GroupId shard) => KeyLocation.ForUnmoved(shard);
 
         public void Learn(CommandReply reply)
         {

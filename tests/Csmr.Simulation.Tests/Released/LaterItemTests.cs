@@ -23,7 +23,7 @@ public sealed class LaterItemTests
     public void Item_OfLevel9_IsRefusedAtLevel8_AsByTheRelease(string name, string operation, string arguments)
     {
         var group = Plan.Group(new GroupId(name))!;
-        var part = MakePart(group, group.Machine.Definition.Version, operation, arguments);
+        var part = MakePart(group, group.Definition.Version, operation, arguments);
 
         Assert.True(Load(group, Today, Levels.Newest, part).IsDone);
         Assert.Equal("restore.bad-state", Load(group, Then, Release.Level, part).Code);
@@ -40,9 +40,9 @@ public sealed class LaterItemTests
 
     private static byte[] MakePart(GroupPlan group, int version, string operation, string arguments)
     {
-        var machine = (IItemizedStateMachine)group.Machine.Create(group.Settings);
+        var machine = (IItemizedStateMachine)group.Shards[0].Machine.Create(group.Shards[0].Settings);
         machine.Raise(version);
-        var called = group.Machine.Definition.Find(operation)!;
+        var called = group.Definition.Find(operation)!;
         Assert.True(ArgumentBinder.TryBind(called.Parameters, Encoding.UTF8.GetBytes(arguments), out var values, out _));
         Assert.True(machine.Apply(new Invocation(called, values), new ApplyContext(default, 1_000, default) { Trace = "trace" }).IsDone);
         var part = new WireWriter();
@@ -58,7 +58,7 @@ public sealed class LaterItemTests
     {
         var twin = new TwinGroup(group, [Today, other], isSmall: false);
         twin.Execute(Entry.Pack(1_000, twin.Configuration.Raised(level, MachineDefinition.FirstVersion)));
-        var (id, version) = (Value.Of("restore"), group.Machine.Definition.VersionAt(level, MachineDefinition.FirstVersion));
+        var (id, version) = (Value.Of("restore"), group.Definition.VersionAt(level, MachineDefinition.FirstVersion));
         Assert.True(Execute(twin, 1, TransferOperations.Pack(TransferOperations.Stage, id, Value.Of(version))).IsDone);
         return Execute(twin, 2, TransferOperations.Pack(TransferOperations.Load, id, Value.Of(0), Value.OfJson(part)));
     }

@@ -213,7 +213,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 
     private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, Plan plan, bool onlyGroups)
     {
-        var arguments = new CallArguments(new InvocationGenerator(plan.Groups[0].Machine.Definition, 1));
+        var arguments = new CallArguments(new InvocationGenerator(plan.Groups[0].Definition, 1));
         var gateways = (Now: now.OpenGateway(), Then: then.OpenGateway());
         foreach (var operation in ReleasedPart.ListOperations(plan, then).Where(static operation => operation.RemovedReason is null))
         {

@@ -100,7 +100,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         Assert.Empty(replay.Reached.Missing(
         [
             .. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"),
-            .. replay.Plan.Groups.Select(static group => group.Machine.Definition)
+            .. replay.Plan.Groups.Select(static group => group.Definition)
                 .SelectMany(machine => machine.AsOf(machine.VersionAt(release.Level, MachineDefinition.FirstVersion)).Operations)
                 .SelectMany(static operation => operation.Refusals).Select(static refusal => refusal.Code).Except(TooLargeToReach)
                 .Select(static code => $"Refused {code}"),

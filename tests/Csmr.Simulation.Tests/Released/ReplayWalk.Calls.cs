@@ -64,7 +64,7 @@ internal sealed partial class ReplayWalk
     private void CallDirectly()
     {
         var group = Any();
-        var generator = new InvocationGenerator(WithExamples(group.Plan.Machine.Definition), (int)_random.Between(0, int.MaxValue));
+        var generator = new InvocationGenerator(WithExamples(group.Plan.Definition), (int)_random.Between(0, int.MaxValue));
         var invocation = generator.NextUnbounded();
         var writer = new WireWriter();
         switch (_random.Below(6))

@@ -60,7 +60,7 @@ internal sealed partial class ReplayWalk
             foreach (var due in group.PackDue(build))
             {
                 var command = Command(due, isComposite: false);
-                _called[command.Id] = new Called($"due at {group.Plan.Machine.Definition.Name}", null, []);
+                _called[command.Id] = new Called($"due at {group.Plan.Definition.Name}", null, []);
                 Send(group.Name, command, isLost: false);
             }
         }

@@ -23,7 +23,7 @@ internal sealed partial class ReplayWalk
     {
         if (cuts.Length > 0)
         {
-            _cuts[group.Plan.Machine.Definition.Name] = (cuts, group.Configuration.Level);
+            _cuts[group.Plan.Definition.Name] = (cuts, group.Configuration.Level);
         }
     }
 
@@ -41,10 +41,10 @@ internal sealed partial class ReplayWalk
     private void Restore()
     {
         var (groups, id) = (Some(2), $"restore-{_jobs.Count}");
-        var brought = new List<(Composition.Plans.GroupPlan Group, long Parts)>();
+        var brought = new List<(Composition.Plans.ShardPlan Shard, long Parts)>();
         foreach (var group in groups)
         {
-            var machine = _random.Chance(900) ? group.Plan.Machine.Definition.Name : Any().Plan.Machine.Definition.Name;
+            var machine = _random.Chance(900) ? group.Plan.Definition.Name : Any().Plan.Definition.Name;
             var (parts, cutAt) = _cuts.GetValueOrDefault(machine, ([], Levels.First));
             Stage(group, id, cutAt);
             for (var i = 0; i < parts.Length; i++)
@@ -57,7 +57,7 @@ internal sealed partial class ReplayWalk
                 Transfer(group, TransferOperations.Discard, Value.Of(id));
             }
 
-            brought.Add((group.Plan, parts.Length));
+            brought.Add((group.Plan.Shards[0], parts.Length));
         }
 
         SendProgram(groups, TransferPrograms.Commit(brought, id), "restored");
@@ -68,7 +68,7 @@ internal sealed partial class ReplayWalk
     {
         foreach (var group in _groups.Values)
         {
-            var (parts, cutAt) = _cuts.GetValueOrDefault(group.Plan.Machine.Definition.Name, ([], Levels.First));
+            var (parts, cutAt) = _cuts.GetValueOrDefault(group.Plan.Definition.Name, ([], Levels.First));
             for (var left = parts is [[_, ..], ..] ? DamagedStates : 0; left > 0; left--)
             {
                 byte[] part = [.. parts[0]];
@@ -92,7 +92,7 @@ internal sealed partial class ReplayWalk
     /// <summary>Keys go from one partition of a service to another one, or somebody asks where they are.</summary>
     private void Move()
     {
-        var services = plan.Groups.GroupBy(static group => group.Service).Where(static service => service.Count() > 1).ToArray();
+        var services = plan.Groups.GroupBy(static group => group.Shards[0].Service).Where(static service => service.Count() > 1).ToArray();
         var parts = services[_random.Below(services.Length)].Select(part => _groups[part.Id.Name]).ToArray();
         var (source, into, home) = (parts[_random.Below(parts.Length)], parts[_random.Below(parts.Length)], parts[_random.Below(parts.Length)]);
         string?[] ends = ["", .. InvocationGenerator.Keys.Order(StringComparer.Ordinal), null];

@@ -61,12 +61,16 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Lazy<IB
             // A damaged move may drop other keys than it has packed. A replica must stop before that, and both have.
             reached.Add("stopped by a damaged move");
         }
+        catch (OneNumberTwiceException)
+        {
+            reached.Add("a damaged state has one number twice");
+        }
         catch (ViolationException) when (_groups.Values.FirstOrDefault(static one => one.DiffersOnBadState) is { } group)
         {
             // Two releases may differ on a bad state, so no build can agree with both. The latest one runs beside today's, and counts.
             reached.Add("releases differ on a bad state");
             var thrown = Record.Exception(() => group.ReplayBeside(latest.Value));
-            violation = thrown is null ? null : Violation.Of(thrown, _step);
+            violation = thrown is null or OneNumberTwiceException ? null : Violation.Of(thrown, _step);
         }
         catch (Exception exception)
         {
@@ -102,7 +106,7 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Lazy<IB
     private void Begin(ulong seed)
     {
         _random = new SimulationRandom(seed);
-        _arguments = new InvocationGenerator(plan.Groups[0].Machine.Definition, (int)seed);
+        _arguments = new InvocationGenerator(plan.Groups[0].Definition, (int)seed);
         _isDamaged = _random.Chance(250);
         var isSmall = _random.Chance(200);
         foreach (var group in plan.Groups)

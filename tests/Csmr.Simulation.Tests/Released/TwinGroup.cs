@@ -118,7 +118,7 @@ internal sealed class TwinGroup
     /// <summary>The messages of entities that wait in today's replica.</summary>
     public GroupOutboxes CaptureOutboxes()
     {
-        var copy = new ReplicatedMachine(Plan.Machine, Plan.Settings, null, Plan.Id, new CompositeLanguage());
+        var copy = new ReplicatedMachine(Plan.Shards[0].Machine, Plan.Shards[0].Settings, null, Plan.Id, new CompositeLanguage());
         copy.Restore(_replicas[0].Snapshot());
         return GroupOutboxes.Capture(copy);
     }
@@ -150,6 +150,11 @@ internal sealed class TwinGroup
 
     private void RequireOfEntry(string rule, string what, byte[] today, byte[] other)
     {
+        if (today.AsSpan().IndexOf("a job is dead and alive"u8) >= 0)
+        {
+            throw new OneNumberTwiceException();
+        }
+
         DiffersOnBadState = !today.AsSpan().SequenceEqual(other) && other.AsSpan().IndexOf("restore.bad-state"u8) >= 0;
         Require(rule, what, today, other);
     }
@@ -169,3 +174,9 @@ internal sealed class TwinGroup
     private static string TextOf(byte[] bytes) =>
         string.Concat(Encoding.UTF8.GetString(bytes).Select(static letter => char.IsControl(letter) || letter == '\ufffd' ? '·' : letter));
 }
+
+/// <summary>
+/// A changed byte has given a dead job the number of a living one. The releases took such a state, but rows cannot have it. No server
+/// writes it, and a damaged file fails its checksum first.
+/// </summary>
+internal sealed class OneNumberTwiceException : Exception;

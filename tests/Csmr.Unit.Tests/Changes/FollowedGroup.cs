@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Replication.Changes;
@@ -12,7 +13,7 @@ namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>
 /// Three replicas of a store on one log. The first has room for all changes. The second has little room, and restarts from snapshots. The
-/// third keeps no changes, takes no short cuts (OP7, OP8), and gets the messages of an entry as one bundle (M14). If the machine has maps, a
+/// third keeps no changes, takes no short cut (OP7), and gets the messages of an entry as one bundle (M14). If the machine has maps, a
 /// fourth replica lives on disk.
 /// </summary>
 internal sealed class FollowedGroup
@@ -98,8 +99,8 @@ internal sealed class FollowedGroup
 
     private ReplicatedMachine Create(int changeBytes)
     {
-        ICompositeLanguage language = changeBytes > 0 ? new CompositeLanguage() : new OrderingLanguage();
-        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, _plan.Id, language, _builds);
+        ICompositeLanguage language = changeBytes > 0 ? new CompositeLanguage() : new ParsingLanguage();
+        var machine = new ReplicatedMachine(GroupCode.Of(_plan), _plan.Id, language, _builds);
         machine.Writes.Changes = changeBytes > 0 ? new ChangeHistory(changeBytes) : null;
         return machine;
     }

@@ -13,10 +13,12 @@ using Csmr.Unit.Tests.Composition;
 namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>A store of two groups and a spare one. Calls, moves and the messages between the groups arrive in any order.</summary>
-internal sealed class MovingStore(Random random, Plan composition, IBuilds? builds = null, bool hasFollowers = true) : IKeyLocations
+internal sealed class MovingStore(
+    Random random, Plan composition, IBuilds? builds = null, bool hasFollowers = true, Func<GroupPlan, IBuilds?>? findBuilds = null)
+    : IKeyLocations
 {
     private readonly List<(FollowedGroup To, byte[] Proposal)> _underWay = [];
-    private readonly List<(PlanRun Run, RequestId Id, Action<Outcome> Check)> _awaited = [];
+    private readonly List<Func<bool>> _awaited = [];
     private ulong _requests;
 
     public MovingStore(Random random)
@@ -55,14 +57,19 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
     /// <summary>The groups of the store in their order, and then the other one.</summary>
     public FollowedGroup[] Groups { get; } =
     [
-        .. composition.Followed[0].All.Holders.Append(new GroupId("other"))
-            .Select(id => new FollowedGroup(composition.Group(id)!, builds: builds, hasFollowers: hasFollowers)),
+        .. composition.Followed[0].All.Holders.Union(composition.Groups.Select(static group => group.Id).Where(static id => id.Name != "other"))
+            .Append(new GroupId("other"))
+            .Select(id => composition.Group(id)!)
+            .Select(group => new FollowedGroup(group, builds: findBuilds?.Invoke(group) ?? builds, hasFollowers: hasFollowers)),
     ];
 
     public Plan GatewayPlan { get; set; } = composition;
 
     /// <summary>Whether calls allow tentative steps; null if each second one does.</summary>
     public bool? AllowsTentative { get; set; }
+
+    /// <summary>Whether a method whose entities are in one group goes as one command; null if most do.</summary>
+    public bool? SendsOneCommand { get; set; }
 
     public bool IsEmpty => false;
 
@@ -72,18 +79,31 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
     public KeyLocation Find(GroupId originalGroup, string key) => Groups.SelectMany(static group => group.Leader.KeyRanges)
         .Where(known => known.OriginalGroup == originalGroup && known.Range.Contains(key))
         .Select(known => new KeyLocation(originalGroup, known.Range.Group, known.Range.Epoch))
-        .Append(KeyLocation.ForUnmoved(originalGroup))
+        .Append(FindFirst(originalGroup))
         .MaxBy(static location => location.Epoch);
 
+    public KeyLocation FindFirst(GroupId shard) => new(shard, GatewayPlan.Shard(shard)?.Group ?? shard, Epoch: 0);
+
     /// <summary>Sends a call once. The check gets its answer, unless a move has made it void.</summary>
-    public void Call(string operation, object arguments, Action<Outcome>? check = null)
+    public PlanRun Call(string operation, object arguments, Action<Outcome>? check = null)
     {
         var run = Bind(operation, arguments);
+        if (run.Method is { Group: { } group } method && (SendsOneCommand ?? random.Next(3) > 0))
+        {
+            var command = new Command(new RequestId(new SessionId(1, ++_requests), 1, 0), 2_000_000, 0, false, method.Step.Pack());
+            var called = Groups.Single(one => one.Id == group);
+            _underWay.Add((called, FollowedGroup.Pack(command)));
+            _awaited.Add(() => TryEnd(run, called, command.Id, check));
+            return run;
+        }
+
         var id = Send(run.Call.Destinations, run.Call.Program, run.Call.Destinations, AllowsTentative ?? random.Next(2) == 0);
         if (check is not null)
         {
-            _awaited.Add((run, id, check));
+            _awaited.Add(() => TryEnd((run, id, check)));
         }
+
+        return run;
     }
 
     public OperationPlan FindPlan(string operation) => GatewayPlan.Operations.Single(known => known.Name == operation);
@@ -124,7 +144,7 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
         _underWay.RemoveAll(arrived.Contains);
         var senders = Groups.Where(other => other != group && (only is not null || random.Next(3) > 0));
         group.Apply([.. arrived.Select(static sent => sent.Proposal), .. senders.SelectMany(sender => ListMessages(sender, group))]);
-        _awaited.RemoveAll(TryEnd);
+        _awaited.RemoveAll(static tryEnd => tryEnd());
     }
 
     public void Settle()
@@ -157,6 +177,18 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
         var outgoing = new List<(GroupId To, long Oldest, long Newest)>();
         from.Leader.ListOutgoing(outgoing);
         return outgoing.Where(channel => channel.To == to.Id).Select(_ => from.Leader.PackOutgoing(to.Id, 0, 1 << 20));
+    }
+
+    private static bool TryEnd(PlanRun run, FollowedGroup group, RequestId id, Action<Outcome>? check)
+    {
+        if (group.Leader.FindAwaited(id)?.Outcome is not { } outcome)
+        {
+            return false;
+        }
+
+        run.SettleMethod(outcome, group.Id);
+        check?.Invoke(run.Result());
+        return true;
     }
 
     private RequestId Send(IReadOnlyList<GroupId> groups, CompositeProgram program, IReadOnlyList<GroupId> receivers, bool isTentative)

@@ -18,7 +18,7 @@ public sealed class MovingStoreTests
     private static readonly string[][] Pairs =
     [
         .. Enumerable.Range(1, 9).Select(static number => $"p{number}")
-            .GroupBy(static key => MovingStore.Plan.Groups.First(static group => group.Function is not null).Function!.FindPartition(key))
+            .GroupBy(static key => MovingStore.Plan.Groups.First(static group => group.Shards[0].Function is not null).Shards[0].Function!.FindPartition(key))
             .OrderBy(static keys => keys.Key)
             .Select(static keys => keys.Take(2).ToArray()),
     ];

@@ -114,6 +114,27 @@ public sealed class EraseCommandTests
         Assert.Equal(line is null, output.Contains("has no older", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Erase_NamesAProjection_OfWhichOnlyTheNameIsLeft()
+    {
+        (string, string)[] answers =
+        [
+            (Ok, """{"jobs": []}"""),
+            (Ok, """{"checkpoints": []}"""),
+            ("409 Conflict", "{}"),
+            (Ok, """{"services": [{"name": "customers", "machine": "customer", "isEntity": true}]}"""),
+            (Ok, """{"groups": [], "failed": []}"""),
+            NoRemoved,
+            ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
+            (Ok, """{"formerProjections": ["mails"]}"""),
+        ];
+
+        var (code, output, error, _) = await GatewayDouble.RunAsync("", answers, "erase");
+
+        Assert.True(code == 0, error);
+        Assert.Contains("the table of projection mails: no program runs it", output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("409 Conflict", false)]
     [InlineData("403 Forbidden", true)]

@@ -24,7 +24,7 @@ public sealed class ManifestCompilerTests
         Assert.Equal(("test", 3L), (plan.Name, plan.Version));
         Assert.Equal(["n1", "n2", "n3"], plan.Nodes);
         Assert.Equal(("store", 1, Durability.Fsync), (group.Id.Name, group.F, group.Durability));
-        Assert.Equal(9, group.Settings["valueBytesMax"].AsLong());
+        Assert.Equal(9, group.Shards[0].Settings["valueBytesMax"].AsLong());
         Assert.Equal(["n1", "n2", "n3"], group.Replicas.Select(static replica => replica.Node));
         Assert.Equal(
             [

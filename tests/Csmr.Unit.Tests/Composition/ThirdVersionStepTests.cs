@@ -101,7 +101,7 @@ public sealed class ThirdVersionStepTests
 
     private static bool IsTaken(GroupPlan plan, CompositeCall call, int level)
     {
-        var group = new ReplicatedMachine(plan.Machine, plan.Settings, null, plan.Id, new CompositeLanguage());
+        var group = new ReplicatedMachine(plan.Shards[0].Machine, plan.Shards[0].Settings, null, plan.Id, new CompositeLanguage());
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
         group.Apply(group.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
         var (writer, replies) = (new WireWriter(), new List<byte[]>());

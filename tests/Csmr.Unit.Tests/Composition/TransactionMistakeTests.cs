@@ -162,7 +162,7 @@ public sealed class TransactionMistakeTests
     /// <returns>The code of its refusal, and whether it ends with no step done.</returns>
     private static (string Code, bool IsUndone) Run(string text)
     {
-        var machines = Plan.Groups.ToDictionary(static group => group.Id, static group => new MachineUnderTest(group.Machine) { Version = Levels.Newest });
+        var machines = Plan.Groups.ToDictionary(static group => group.Id, static group => new MachineUnderTest(group.Shards[0].Machine) { Version = Levels.Newest });
         var run = new PlanRun(Compile(text), []);
         while (run.TryNext(out var step))
         {

@@ -220,7 +220,7 @@ internal sealed class BuildSimulation
             var running = Find(Running)!;
             try
             {
-                Machine = new ReplicatedMachine(running.Type, running.Settings, new GroupId("total"), language: null, this);
+                Machine = new ReplicatedMachine(running, new GroupId("total"), language: null, this);
                 if (_snapshot is not null)
                 {
                     Machine.Restore(_snapshot);

@@ -2,6 +2,7 @@ using System.Runtime.Loader;
 using Csmr.Machines;
 using Csmr.Mutation;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
 using Csmr.UserCode.Entities;
@@ -221,7 +222,7 @@ public sealed class MisfitTests
     public void Switch_WithAMisfit_IsRefused_IfTheGroupHasHadData(bool hasData, string code)
     {
         var halls = Read(Earlier, "Hall");
-        var factory = new MachineFactory(halls, MachineSettings.Defaults(halls.Definition), builds: null);
+        var factory = new MachineFactory(new MachineBuild("", halls, MachineSettings.Defaults(halls.Definition)), builds: null);
         factory.Raise(Levels.Newest, MachineDefinition.FirstVersion);
         var executor = new Executor(factory, new GroupId("halls"), retentionMs: 1000);
         var open = new WireWriter();

@@ -84,7 +84,7 @@ public sealed class RenameTests
     [InlineData(8, true, null, "1")]
     public void Switch_ToABuildWithARename_IsRefused_IfTheGroupHasEntities(int level, bool hasEntities, string? code, string total)
     {
-        var factory = new MachineFactory(Earlier, MachineSettings.Defaults(Earlier.Definition), new TwoBuilds());
+        var factory = new MachineFactory(new MachineBuild("", Earlier, MachineSettings.Defaults(Earlier.Definition)), new TwoBuilds());
         factory.Raise(level, MachineDefinition.FirstVersion);
         var executor = new Executor(factory, new GroupId("baskets"), retentionMs: 1000);
         Outcome Execute(byte[] packed) => executor.Execute(packed, new ApplyContext(new Slot(1), 1, default), isRead: false);

@@ -56,7 +56,7 @@ public sealed class OperationBuildTests
     {
         var plan = Compile(DoubledJar);
         var store = new MovingStore(new Random(1), plan);
-        var stamp = ((EntityType)plan.Group(new GroupId("other"))!.Machine).Rows.Stamp;
+        var stamp = ((EntityType)plan.Group(new GroupId("other"))!.Shards[0].Machine).Rows.Stamp;
         var old = new WireWriter();
         new Invocation(StateOperations.Import, [Value.Of("a"), Value.OfJson([.. """{"n":5}"""u8]), stamp, Value.Of(false), Value.Null])
             .Write(old);

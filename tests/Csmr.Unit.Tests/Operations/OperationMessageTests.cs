@@ -65,11 +65,32 @@ public sealed class OperationMessageTests
         Assert.Equal(3, await PassAsync(large, key: "two"));
     }
 
+    [Fact]
+    public async Task FullOutbox_WithinOneGroup_LetsARetryWithTheSameKeySucceedOnce()
+    {
+        var large = new string('x', 900_000);
+        await Trays.CloseAsync("in", true, cancellationToken: Token);
+        await PassAsync(large);
+        await PassAsync(large);
+        var first = await Assert.ThrowsAsync<CsmrUnavailableException>(ForwardAsync);
+        Assert.Equal(("outbox-full", Certainty.NotDone), (first.Code, first.Certainty));
+
+        await Trays.CloseAsync("in", false, cancellationToken: Token);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await ForwardAsync();
+        await ForwardAsync();
+        Assert.Equal([large.Length, large.Length, large.Length], await Trays.GetLengthsAsync("in", cancellationToken: Token));
+
+        Task ForwardAsync() =>
+            _cluster.Service<IClerksCalls>().ForwardAsync("home", "s", large, new CallOptions { IdempotencyKey = "one" }, Token);
+    }
+
     private Task<int> PassAsync(string text, string? key = null) =>
         _cluster.Service<IClerksCalls>().PassAsync("d", "s", text, new CallOptions { IdempotencyKey = key }, Token);
 }
 
-[Entity]
+/// <summary>It has its own group, so the operation takes the sender from another one.</summary>
+[Entity(Group = "desks")]
 [Creates]
 public sealed class Desk
 {
@@ -99,5 +120,11 @@ public static class Clerks
         context.For(sender).Send<Tray>("in", nameof(Tray.Put), text);
         context.Enqueue("passed", text.Length);
         return ++desk.Passed;
+    }
+
+    public static int Forward(OperationContext context, Tray home, Tray sender, string text)
+    {
+        context.For(sender).Send<Tray>("in", nameof(Tray.Put), text);
+        return home.GetLengths().Count;
     }
 }

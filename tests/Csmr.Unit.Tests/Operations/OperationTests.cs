@@ -165,7 +165,9 @@ public sealed class OperationTests
         Assert.Equal("400", await CallAsync("total", new { all = Keys[..4] }));
         Assert.Equal("entity.too-large", (await FailAsync("total", new { all = Keys })).Code);
 
-        var many = await FailAsync("total", new { all = Enumerable.Repeat("a", 64) });
+        // An explained call goes as steps, and these stop passing states on.
+        var many = await Assert.ThrowsAnyAsync<CsmrException>(
+            () => InvokeAsync("total", new { all = Enumerable.Repeat("a", 64) }, new CallOptions { IsExplained = true }));
         Assert.Contains("4194304 bytes together", many.Message, StringComparison.Ordinal);
         Assert.Equal(5, many.Steps.Count(static step => step.State == "done"));
     }

@@ -15,16 +15,13 @@ namespace Csmr.Unit.Tests.Operations;
 /// </summary>
 internal sealed class OperationWalk
 {
-    private const string Manifest = """
-        apiVersion: csmr/v3
-        kind: Composition
-        metadata: {name: walk}
-        services:
-          coffers: {machine: coffer, partitions: {hash: {groups: 2}}, spares: 1}
-          other: {machine: kv}
-        expose: [tellers, coffers]
-        changes: [coffers]
-        """;
+    // The coffers share a group with another class, or are on their way to the group of one.
+    private static readonly Plan[] SharedLayouts =
+    [
+        Compile(", group: bank", "jars: {machine: tip-jar, group: bank}"),
+        Compile("", "jars: {machine: tip-jar, group: coffers}"),
+        Compile(", movesTo: jars", "jars: {machine: tip-jar, partitions: {hash: {groups: 2}}}"),
+    ];
 
     private static readonly string[] Keys = ["a", "b", "c", "d", "e", "f"];
 
@@ -36,15 +33,15 @@ internal sealed class OperationWalk
     private readonly Dictionary<int, (Func<decimal> Run, decimal Result)> _done = [];
 
     /// <summary>A calm walk has few calls at a time, and all allow tentative steps. So both groups often run a method (OP9).</summary>
-    public OperationWalk(int seed, bool isCalm = false)
+    public OperationWalk(int seed, bool isCalm = false, bool isShared = false)
     {
         _random = new Random(seed);
-        _store = new MovingStore(_random, Plan) { AllowsTentative = isCalm ? true : null };
+        var plan = isShared ? SharedLayouts[seed % SharedLayouts.Length] : Plan;
+        _store = new MovingStore(_random, plan) { AllowsTentative = isCalm ? true : null };
         _entriesAfterAct = isCalm ? 2 : 0;
     }
 
-    public static Plan Plan { get; } = ManifestCompiler
-        .Compile(ManifestSources.FromText("walk", Manifest, static () => [typeof(Coffer).Assembly]), ShippedMachines.Catalog).Plan!;
+    public static Plan Plan { get; } = Compile("", "");
 
     public int Sent { get; private set; }
 
@@ -52,7 +49,24 @@ internal sealed class OperationWalk
 
     public int Refused { get; private set; }
 
-    public bool HasMovedKeys => _store.Groups.Any(static group => group.Leader.KeyRanges.Any());
+    public bool HasMovedKeys => _store.Groups.Any(static group => group.Leader.Executor.Locations.HasMoves);
+
+    public static Plan Compile(string ofCoffers, string service)
+    {
+        var manifest = $$"""
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: walk}
+            services:
+              coffers: {machine: coffer, partitions: {hash: {groups: 2} }, spares: 1{{ofCoffers}} }
+              other: {machine: kv}
+              {{service}}
+            expose: [tellers, coffers]
+            changes: [coffers]
+            """;
+        var sources = ManifestSources.FromText("walk", manifest, static () => [typeof(Coffer).Assembly]);
+        return ManifestCompiler.Compile(sources, ShippedMachines.Catalog).Plan!;
+    }
 
     public void Run(int steps, bool movesKeys)
     {
@@ -80,6 +94,7 @@ internal sealed class OperationWalk
     private void Act(int choice)
     {
         var (from, to, amount, call) = (DrawKey(), DrawKey(), _random.Next(1, 700) / 10m, Sent + 1);
+        var groups = _store.GatewayPlan.Followed[0].All;
         switch (choice)
         {
             case < 10:
@@ -97,13 +112,13 @@ internal sealed class OperationWalk
                 _store.Call("total", new { all = Keys }, static total => Assert.Equal(Keys.Length * Coffer.Opening, ToNumber(total)));
                 break;
             case < 26:
-                _store.Groups[_random.Next(3)].RestartSecond();
+                _store.Groups[_random.Next(groups.Holders.Count)].RestartSecond();
                 break;
             case < 98:
                 _store.Step();
                 break;
             default:
-                _store.Move(_store.Groups[_random.Next(2)].Id, from, to: null, _store.Groups[_random.Next(3)].Id);
+                _store.Move(groups.Originals[_random.Next(2)], from, to: null, groups.Holders[_random.Next(groups.Holders.Count)]);
                 break;
         }
     }

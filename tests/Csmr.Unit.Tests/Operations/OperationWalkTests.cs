@@ -28,6 +28,14 @@ public sealed class OperationWalkTests
     [Trait("Long", "seeds")]
     public void Operations_WithFurtherSeeds_AgreeWithPlainObjects() => RunWithMoves(FurtherSeeds.After(112, seeds: 300));
 
+    [Fact]
+    public void Operations_InSharedGroups_AgreeWithPlainObjects() => RunWithMoves(Enumerable.Range(300, 9), isShared: true);
+
+    [Fact]
+    [Trait("Long", "seeds")]
+    public void Operations_InSharedGroups_WithFurtherSeeds_AgreeWithPlainObjects() =>
+        RunWithMoves(FurtherSeeds.After(309, seeds: 150), isShared: true);
+
     /// <summary>OP6.</summary>
     [Fact]
     public void States_PastTheirLimitTogether_AreRefused_AfterTheMethodAndBeforeIt()
@@ -39,17 +47,18 @@ public sealed class OperationWalkTests
         Assert.Equal("entity.too-large", store.Execute("fill-all", new { all, bytes = 1 }).Code);
     }
 
-    private static void RunWithMoves(IEnumerable<int> seeds, bool isCalm = false)
+    private static void RunWithMoves(IEnumerable<int> seeds, bool isCalm = false, bool isShared = false)
     {
-        var walks = Run(seeds, movesKeys: true, isCalm);
+        var walks = Run(seeds, movesKeys: true, isCalm, isShared);
         Assert.InRange(walks.Count(static walk => walk.HasMovedKeys), walks.Length / 2, walks.Length);
         Assert.InRange(walks.Sum(static walk => walk.Done), 15 * walks.Length, int.MaxValue);
     }
 
-    private static OperationWalk[] Run(IEnumerable<int> seeds, bool movesKeys, bool isCalm = false) => FurtherSeeds.Run(seeds, seed =>
-    {
-        var walk = new OperationWalk(seed, isCalm);
-        walk.Run(steps: 250, movesKeys);
-        return walk;
-    });
+    private static OperationWalk[] Run(IEnumerable<int> seeds, bool movesKeys, bool isCalm = false, bool isShared = false) =>
+        FurtherSeeds.Run(seeds, seed =>
+        {
+            var walk = new OperationWalk(seed, isCalm || (isShared && seed % 2 == 0), isShared);
+            walk.Run(steps: 250, movesKeys);
+            return walk;
+        });
 }

@@ -69,6 +69,26 @@ public sealed class SharedRunTests
         Assert.Equal([90, 110], [ReadBalance(from), ReadBalance(to)]);
     }
 
+    /// <summary>The service is on its way into the group of another class, which has one of the two keys so far.</summary>
+    [Fact]
+    public void Transfer_BetweenAnOwnAndASharedGroup_ChangesBothEntities()
+    {
+        var plan = OperationWalk.Compile(", movesTo: jars", "jars: {machine: tip-jar, partitions: {hash: {groups: 2}}}");
+        var store = new MovingStore(new Random(1), plan) { AllowsTentative = true };
+        store.Move(FindGroup("z"), "z", to: null, new GroupId("jars.0"));
+        store.Settle();
+        Assert.Equal("jars.0", FindGroup("z").Name);
+
+        Assert.True(store.Execute("transfer", new { from = "a", to = "z", amount = 10 }).IsDone);
+        Assert.True(store.Execute("transfer", new { from = "z", to = "a", amount = 3 }).IsDone);
+
+        Assert.Equal(("93", "107"), (Read("a"), Read("z")));
+
+        GroupId FindGroup(string key) => store.Bind("read-coffer", new { key }).Call.Destinations[0];
+
+        string Read(string key) => $"{store.Execute("total", new { all = new[] { key } }).Fields[0]}";
+    }
+
     [Fact]
     public void Home_ThatIsLarge_StaysInItsGroup()
     {

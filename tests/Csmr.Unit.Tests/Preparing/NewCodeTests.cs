@@ -41,7 +41,7 @@ public sealed class NewCodeTests : IPreparingThreads, IBuilds
 
     private List<string> AskAround(Entry upgrade)
     {
-        var replica = new ReplicatedMachine(_old, MachineSettings.Defaults(Teller.Told), new GroupId("g"), null, this);
+        var replica = new ReplicatedMachine(new MachineBuild("", _old, MachineSettings.Defaults(Teller.Told)), new GroupId("g"), null, this);
         replica.Apply(new Slot(1), Entry.Read(Entry.Pack(1_000, First)), null);
         replica.Apply(new Slot(2), MakeEntry(BuildSwitch.Pack("old", "old")), null);
         Delivery[] deliveries = [new(new Slot(3), MakeAsks(), []), new(new Slot(4), upgrade, []), new(new Slot(5), MakeAsks(), [])];

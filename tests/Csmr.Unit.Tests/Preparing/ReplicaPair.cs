@@ -74,7 +74,7 @@ internal sealed class ReplicaPair : IPreparingThreads
 
     private static ReplicatedMachine Create(GroupPlan plan)
     {
-        var replica = new ReplicatedMachine(plan.Machine, plan.Settings, null, plan.Id, new CompositeLanguage());
+        var replica = new ReplicatedMachine(plan.Shards[0].Machine, plan.Shards[0].Settings, null, plan.Id, new CompositeLanguage());
         replica.Writes.Changes = new ChangeHistory();
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion);
         replica.Apply(replica.AppliedUpTo.Next, Entry.Read(Entry.Pack(FirstMs, raised)), null);

@@ -5,6 +5,7 @@ using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
+using Csmr.Services.Queues;
 
 namespace Csmr.Unit.Tests.Replication;
 
@@ -13,7 +14,7 @@ public sealed class ErasedAnswerTests
 {
     private static readonly Value Secret = Value.OfJson([.. "\"anna@example.com\""u8]);
 
-    private readonly ReplicatedMachine _store = MakeStore();
+    private ReplicatedMachine _store = MakeStore("kv", Replay.ErasesData);
 
     [Fact]
     public void Answer_OfACallWithAnIdempotencyKey_IsErased() => RequireErased(isCallerSession: false);
@@ -52,12 +53,35 @@ public sealed class ErasedAnswerTests
         ChangePage Follow(ChangePosition after) => changes.Read(new ChangeQuery(after, "", MissingFrom: null, Limit: 10), static _ => []);
     }
 
-    private static ReplicatedMachine MakeStore()
+    [Fact]
+    public void Erasure_AfterALongPurge_IsRefusedUntilItsJobsAreRemoved()
     {
-        var type = ShippedMachines.Catalog.Find("kv")!;
+        _store = MakeStore("queue", Levels.Newest);
+        for (var job = 0UL; job < 2 * JobQueue.SweptAtOnce; job++)
+        {
+            Call(100 + job, "enqueue", Value.Of("q"), Secret, Value.Null, Value.Null);
+        }
+
+        Call(1, "purge", Value.Of("q"), Value.Null);
+        Assert.Contains("anna@", ReadSnapshot(), StringComparison.Ordinal);
+
+        Assert.Equal(TransferOperations.Purging, Erase(2).Code);
+        Call(3, "drop-results", Value.Of("q"));
+        Call(4, "drop-results", Value.Of("q"));
+
+        Assert.True(Erase(5).IsDone);
+        Assert.DoesNotContain("anna@", ReadSnapshot(), StringComparison.Ordinal);
+
+        Outcome Erase(ulong id) =>
+            Submit(id, isCallerSession: false, TransferOperations.Erase, Value.Of(_store.AppliedUpTo.Number)).Outcome!;
+    }
+
+    private static ReplicatedMachine MakeStore(string machine, int level)
+    {
+        var type = ShippedMachines.Catalog.Find(machine)!;
         var store = new ReplicatedMachine(type, MachineSettings.Defaults(type.Definition));
         store.Writes.Changes = new ChangeHistory();
-        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Replay.ErasesData, MachineDefinition.FirstVersion);
+        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
         store.Apply(store.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
         return store;
     }
@@ -87,7 +111,10 @@ public sealed class ErasedAnswerTests
     private CommandReplyKind Call(ulong id, string operation, params Value[] arguments) =>
         Call(id, isCallerSession: false, operation, arguments);
 
-    private CommandReplyKind Call(ulong id, bool isCallerSession, string operation, params Value[] arguments)
+    private CommandReplyKind Call(ulong id, bool isCallerSession, string operation, params Value[] arguments) =>
+        Submit(id, isCallerSession, operation, arguments).Kind;
+
+    private CommandReply Submit(ulong id, bool isCallerSession, string operation, params Value[] arguments)
     {
         var writer = new WireWriter();
         Invocation.Pack(writer, operation, arguments);
@@ -96,6 +123,6 @@ public sealed class ErasedAnswerTests
         CommandBatch.Write([command], writer);
         var replies = new List<byte[]>();
         _store.Apply(_store.AppliedUpTo.Next, new Entry(_store.TimeMs, [writer.ToArray()]), replies);
-        return CommandBatch.ReadReplies(replies.Single(), 1).Single().Kind;
+        return CommandBatch.ReadReplies(replies.Single(), 1).Single();
     }
 }

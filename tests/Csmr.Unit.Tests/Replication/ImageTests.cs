@@ -1,5 +1,6 @@
-using Csmr.Replication.Machine;
 using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 using Csmr.Services.KeyValue;
 using Csmr.Services.RecordLog;
 using Csmr.TestKit.Machines;
@@ -102,7 +103,7 @@ public sealed class ImageTests
 
     private Executor Start(GroupId group)
     {
-        var maker = new MachineFactory(_kv, MachineSettings.Defaults(_kv.Definition));
+        var maker = new MachineFactory(new MachineBuild("", _kv, MachineSettings.Defaults(_kv.Definition)));
         maker.Raise(Levels.Newest, MachineDefinition.FirstVersion);
         return new Executor(maker, group, retentionMs: 1000);
     }

@@ -1,4 +1,6 @@
 using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 using Csmr.Services;
 
 namespace Csmr.Unit.Tests.Replication;
@@ -11,8 +13,14 @@ public sealed class KeyLocationsTests
     private readonly IStateMachineType _type = ShippedMachines.Catalog.Find("queue")!;
     private readonly IStateMachine _machine;
     private readonly KeyLocations _places;
+    private readonly KeyMoves _moves;
 
-    public KeyLocationsTests() => (_machine, _places) = (Create(), new KeyLocations(Home, Create, retentionMs: 1));
+    public KeyLocationsTests()
+    {
+        _places = Create(Home, _type);
+        _machine = _places.OwnMachine;
+        _moves = new KeyMoves(Home, _places, retentionMs: 1);
+    }
 
     /// <summary>One move has whole keys only. One to which too much belongs stays, and is no obstacle for the others.</summary>
     [Fact]
@@ -34,15 +42,16 @@ public sealed class KeyLocationsTests
     public void Note_OfKeysThatAreHere_IsNoNews()
     {
         Assert.False(Note(new KeyRangeLocation("", null, 1, new GroupId("b"), [])));
-        var packed = _places.Export(Home, "k", null, new GroupId("a"), _machine, timeMs: 1).Fields[0];
-        Assert.True(_places.Release(Home, packed, Value.Of(true), _machine).Fields[0].AsBool());
+        var packed = _moves.Export(Home, "k", null, new GroupId("a"), timeMs: 1).Fields[0];
+        Assert.True(_moves.Release(Home, packed, Value.Of(true)).Fields[0].AsBool());
         Assert.False(Note(new KeyRangeLocation("", null, 2, new GroupId("b"), [])));
         Assert.False(Note(new KeyRangeLocation("k", null, 0, new GroupId("b"), [])));
         Assert.True(Note(new KeyRangeLocation("m", "n", 2, new GroupId("b"), [])));
         Assert.Equal(["home [,k) 0", "a [k,m) 1", "b [m,n) 2", "a [n,) 1"], _places.All.Select(static place => $"{place.Range.Group} [{place.Range.From},{place.Range.To}) {place.Range.Epoch}"));
     }
 
-    private IStateMachine Create() => _type.Create(MachineSettings.Defaults(_type.Definition));
+    internal static KeyLocations Create(GroupId group, IStateMachineType type) =>
+        new(group, new GroupShards(group, new MachineFactory(new MachineBuild("", type, MachineSettings.Defaults(type.Definition)))));
 
     private void Enqueue(string queue, int bytes, int jobs)
     {
@@ -57,9 +66,9 @@ public sealed class KeyLocationsTests
 
     private (string? End, string? TooLarge) Locate(string from, string? to)
     {
-        var fields = _places.Locate(Home, from, to, _machine).Fields.ToArray();
+        var fields = _moves.Locate(Home, from, to).Fields.ToArray();
         return (fields[1].IsNull ? null : fields[1].AsString(), fields[2].IsNull ? null : fields[2].AsString());
     }
 
-    private bool Note(KeyRangeLocation stay) => _places.Note(stay).Fields[0].AsBool();
+    private bool Note(KeyRangeLocation stay) => _moves.Note(Home, stay).Fields[0].AsBool();
 }

@@ -83,11 +83,11 @@ public sealed class KnownRequestTests
         Bring(Cut(source), target);
         Bring(Cut(source), source);
 
-        Assert.Equal((0, 3200), (source.Sessions.Restored.Bytes, target.Sessions.Restored.Bytes));
+        Assert.Equal((0, 100), (source.Sessions.Restored.Rows.Count, target.Sessions.Restored.Rows.Count));
         Assert.Equal(CommandReplyKind.Superseded, Apply(target, Add(session: 76), NowMs + 75).Kind);
-        Assert.Equal(800, Copy(target).Sessions.Restored.Bytes);
+        Assert.Equal(25, Copy(target).Sessions.Restored.Rows.Count);
         Apply(target, Add(session: 100), NowMs + 100);
-        Assert.Equal(0, target.Sessions.Restored.Bytes);
+        Assert.Equal(0, target.Sessions.Restored.Rows.HeldBytes);
     }
 
     [Fact]

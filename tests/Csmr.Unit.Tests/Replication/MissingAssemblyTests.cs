@@ -1,5 +1,6 @@
 using System.Buffers;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Unit.Tests.Replication;
 
@@ -36,7 +37,7 @@ public sealed class MissingAssemblyTests
     private static Executor Make(Type cause, int level)
     {
         var type = new ShopType(cause == typeof(FileNotFoundException) ? new FileNotFoundException("It is missing.", "Shop.Package") : (Exception)Activator.CreateInstance(cause)!);
-        var factory = new MachineFactory(type, MachineSettings.Defaults(type.Definition));
+        var factory = new MachineFactory(new MachineBuild("", type, MachineSettings.Defaults(type.Definition)));
         factory.Raise(level, MachineDefinition.FirstVersion);
         return new Executor(factory, new GroupId("shop"), retentionMs: 1000);
     }

@@ -108,7 +108,7 @@ public sealed class SessionTableTests
             [CommandReplyKind.Superseded, CommandReplyKind.Replayed, CommandReplyKind.Replayed, CommandReplyKind.Replayed],
             calls.Select(Retry));
         table.DropUpTo(new Slot(4));
-        Assert.Equal((0, 4 * 96), (table.LongBytes, table.CallerBytes));
+        Assert.Equal((0, 0, 4), (table.LongBytes, table.CallerBytes, table.RowCount));
 
         CommandReplyKind? Retry(Command call) => table.IsNew(call, timeMs: 1, out var reply) ? null : reply.Kind;
     }

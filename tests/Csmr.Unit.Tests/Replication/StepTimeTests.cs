@@ -78,7 +78,7 @@ public sealed class StepTimeTests
     private static ReplicatedMachine Create(string name)
     {
         var group = Plan.Group(new GroupId(name))!;
-        return new ReplicatedMachine(group.Machine, group.Settings, null, group.Id, new CompositeLanguage());
+        return new ReplicatedMachine(group.Shards[0].Machine, group.Shards[0].Settings, null, group.Id, new CompositeLanguage());
     }
 
     private static ReplicatedMachine Start(string name)

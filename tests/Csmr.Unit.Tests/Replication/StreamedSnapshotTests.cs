@@ -1,4 +1,5 @@
 using Csmr.Machines;
+using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Services;
 
@@ -30,6 +31,17 @@ public sealed class StreamedSnapshotTests
             reader.End();
             Assert.Equal("a text of some length"u8, text.Span);
         }
+    }
+
+    /// <summary>A group without moved keys, and with a reservation, writes a 0 and a 1.</summary>
+    [Fact]
+    public void LookForShards_LosesNoByte_AtTheEndOfAPiece()
+    {
+        using var stream = new MemoryStream([0, 1, 2, 3]);
+        var reader = new WireReader(new StreamSource(stream, pieceBytes: 1));
+
+        Assert.Empty(KeyLocationsView.ReadShards(ref reader));
+        Assert.Equal([0, 1, 2, 3], reader.Rest().ToArray());
     }
 
     [Theory]

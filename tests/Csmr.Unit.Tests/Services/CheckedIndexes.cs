@@ -1,6 +1,7 @@
 using Csmr.Machines.Messages;
 using Csmr.Services.Locks;
 using Csmr.Services.Queues;
+using Csmr.Services.Schedules;
 using Csmr.TestKit.Machines;
 using Csmr.Workflows;
 
@@ -14,8 +15,9 @@ internal static class CheckedIndexes
     public static void CheckIndexes(this IStateMachine machine)
     {
         (machine as QueueMachine)?.State.CheckIndexes();
+        (machine as ScheduleMachine)?.State.CheckIndexes();
         (machine as LockMachine)?.CheckIndexes();
-        (machine as WorkflowMachine)?.CheckIndexes();
+        (machine as WorkflowMachine)?.State.CheckIndexes();
         (machine as IMessageSender)?.Outbox.CheckIndexes();
     }
 }

@@ -48,9 +48,7 @@ public sealed class IndexWalkTests
             var mayRollBack = call.Operation is { Access: OperationAccess.Update, CannotBeTakenBack: false };
             if (machine.Machine is IUndoableStateMachine undoable && mayRollBack && generator.Below(3) == 0)
             {
-                var saved = undoable.Save(call, context);
-                machine.Apply(call, context);
-                undoable.PutBack(saved);
+                undoable.PutBack(undoable.ApplyAndSave(call, context));
                 machine.CheckIndexes();
             }
 
@@ -69,8 +67,8 @@ public sealed class IndexWalkTests
     private static Invocation AimAtJob(IStateMachine machine, Invocation call, InvocationGenerator generator)
     {
         var name = InvocationGenerator.Keys[generator.Below(2)];
-        var queue = ((QueueMachine)machine).State.Look(name);
-        Job[] jobs = [.. queue?.Jobs.Concat(queue.Dead).Where(job => job.Token > 0 || call.Operation.IndexOf("token") < 0) ?? []];
+        var queue = ((QueueMachine)machine).Open(name);
+        Job[] jobs = [.. queue.Jobs.Concat(queue.Dead).Where(job => job.Token > 0 || call.Operation.IndexOf("token") < 0)];
         var aimed = jobs.Length == 0 ? null : jobs[generator.Below(jobs.Length)];
         return new Invocation(call.Operation, [.. call.Operation.Parameters.Select((parameter, index) => parameter.Name switch
         {
@@ -81,8 +79,9 @@ public sealed class IndexWalkTests
         })]);
     }
 
-    private static IEnumerable<string> ListStates(IStateMachine machine) => ((QueueMachine)machine).State.Queues.SelectMany(static pair =>
-        pair.Value.Jobs.Concat(pair.Value.Results).Select(static job => job.State).Concat(pair.Value.Dead.Select(static _ => "dead")));
+    private static IEnumerable<string> ListStates(IStateMachine machine) => ((QueueMachine)machine).State.ListNames()
+        .Select(((QueueMachine)machine).Open)
+        .SelectMany(static queue => queue.Jobs.Concat(queue.Dead).Select(static job => job.State).Concat(queue.Results.Select(static _ => "done")));
 
     private static bool HasLine(IStateMachine machine) =>
         ((LockMachine)machine).State.Held.Any(static pair => pair.Value.Content.Claims.Length > 1);

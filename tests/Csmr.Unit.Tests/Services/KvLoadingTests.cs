@@ -52,7 +52,7 @@ public sealed class KvLoadingTests
     public void Read_LargeValue_HasAnArrayOfItsOwn()
     {
         var original = new KvState();
-        original.Put("large", new byte[1025]);
+        original.Put("large", new byte[1025], expiry: null);
         Assert.True(Read(Write(original)).TryGet("large", out var entry));
         Assert.True(MemoryMarshal.TryGetArray(entry.Value, out var place));
         Assert.Equal(1025, place.Array!.Length);
@@ -65,7 +65,7 @@ public sealed class KvLoadingTests
             var key = string.Concat(random.GetItems(Characters, random.Next(40) == 0 ? random.Next(3_000) : random.Next(5)));
             var (value, isRemoved) = (new byte[1 + random.Next(random.Next(10) == 0 ? 3_000 : 100)], random.Next(4) == 0);
             random.NextBytes(value);
-            Array.ForEach(states, state => _ = isRemoved ? state.Remove(key, out _) : state.Put(key, value) > 0);
+            Array.ForEach(states, state => _ = isRemoved ? state.Remove(key, out _) : state.Put(key, value, expiry: null) > 0);
         }
     }
 

@@ -102,12 +102,12 @@ public sealed class LargeValueScanTests
     private static (MovingStore Store, string[] Keys) FillPartitions()
     {
         var store = new MovingStore(new Random(1), MovingStore.Plan, hasFollowers: false);
-        var function = MovingStore.Plan.Group(store.Groups[0].Id)!.Function!;
+        var function = MovingStore.Plan.Group(store.Groups[0].Id)!.Shards[0].Function!;
         string[] keys = [.. Enumerable.Range(0, 1200).Select(static number => $"k{number:D4}")];
         foreach (var key in keys)
         {
             var part = function.FindPartition(key);
-            var machine = (KvMachine)store.Groups[part].Leader.Executor.Machines.Single().Machine;
+            var machine = (KvMachine)store.Groups[part].Leader.Executor.Locations.Machines.Single().Machine;
             machine.Changes = null;
             machine.Write(key, part == 0 ? Mebibyte : [(byte)'1'], expiry: null, nowMs: 0);
         }

@@ -1,3 +1,4 @@
+using Csmr.Machines.RowMachines;
 using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
@@ -26,9 +27,8 @@ internal static class StoredForms
         var copy = (IDivisibleStateMachine)machine.Type.Create(machine.Settings);
         copy.Raise(machine.Version);
         copy.Restore(machine.Snapshot());
-        var saved = ((IUndoableStateMachine)copy).Save(call, context);
-        copy.Apply(call, context);
-        ((IUndoableStateMachine)copy).PutBack(saved);
+        var undoable = (IUndoableStateMachine)copy;
+        undoable.PutBack(undoable.ApplyAndSave(call, context));
         copy.CheckIndexes();
         machine.Take(copy.CaptureItems().First());
         Assert.Equal(ListItems(machine.CaptureItems()), ListItems(copy.CaptureItems()));
@@ -36,6 +36,14 @@ internal static class StoredForms
         var answer = machine.Apply(call, context);
         Assert.Equal(answer.ToString(), new Answer(call.Operation, copy.Apply(call, context)).ToString());
         return answer;
+    }
+
+    /// <summary>Executes an update, and returns what rolls it back.</summary>
+    public static byte[] ApplyAndSave(this IUndoableStateMachine machine, Invocation call, in ApplyContext context)
+    {
+        var begun = machine.Save(call, context);
+        machine.Apply(call, context);
+        return [.. begun.Span, .. machine is IRecordingMachine recording ? recording.EndSave(IRecordingMachine.SavedBytesMax)! : []];
     }
 
     private static string[] ListItems(IEnumerable<StateItem> items) => [.. items.Select(static item => $"{item.Key} {Convert.ToHexString(item.Body.Span)}")];

@@ -1,5 +1,6 @@
 using Csmr.Machines.Maps;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Messages;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Tables;
@@ -47,6 +48,7 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         Survive(MeetTrouble);
         if (_random.Next(8) == 0)
         {
+            RequireSameDue(inMemory);
             HoldOrRelease(inMemory);
         }
 
@@ -72,6 +74,33 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         _log.Clear();
         Restart();
         Seen.Add("received");
+    }
+
+    /// <summary>TB4, TB12: indexes are in no digest, so the work that is due is compared too.</summary>
+    private void RequireSameDue(ReplicatedMachine inMemory)
+    {
+        var readsLeft = _disk.ReadsLeft;
+        _disk.ReadsLeft = long.MaxValue;
+        Assert.Equal(DescribeMessages(inMemory), DescribeMessages(Machine));
+
+        // Each replica has its own place in a migration, and its own list of failures.
+        if ((inMemory.Executor.Due.MeasureMigration() ?? Machine.Executor.Due.MeasureMigration()) is null)
+        {
+            Assert.Equal(inMemory.FindDueTime(), Machine.FindDueTime());
+            Assert.Equal(inMemory.PackDue(long.MaxValue / 2, 4), Machine.PackDue(long.MaxValue / 2, 4));
+        }
+
+        _disk.ReadsLeft = readsLeft;
+    }
+
+    private static string[] DescribeMessages(ReplicatedMachine machine)
+    {
+        var outboxes = GroupOutboxes.Capture(machine);
+        return
+        [
+            $"{GroupOutboxes.FindDueTime(machine)} {outboxes.Measure(machine.TimeMs)} {outboxes.FailingCalls}",
+            .. outboxes.ListDue(machine.TimeMs).Select(static due => $"{due with { Messages = [] }} {string.Join(' ', due.Messages)}"),
+        ];
     }
 
     /// <summary>TB9.</summary>
@@ -189,6 +218,7 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
             _disk = new MemoryTables();
             _tables = null;
             using var file = new MemoryStream(bytes);
+            using var room = MapRoom.Enter(new ScarceRoom(Tables, _random, Seen));
             Tables.Load(Machine, file);
         }
         else if (Tables.Catalog is not null)

@@ -20,6 +20,29 @@ public sealed class StoredMapTests
         Assert.InRange(map.LargestBytes, 0, 128 << 10);
     }
 
+    [Fact]
+    public void FoundRow_IsTheRowThatSetReplaces_AndACopyKeepsIt()
+    {
+        var map = new StoredMap();
+        map.Set([1], version: 1, [10]);
+        map.Set([2], version: 2, [20]);
+        map.Freeze();
+        map.Remove([2]);
+        map.Set([3], version: 3, [30]);
+
+        foreach (var (key, before) in ((byte, byte[])[])[(1, [10]), (2, []), (3, [30]), (4, [])])
+        {
+            var found = map.Find([key]);
+            Assert.Equal(before, found.Row.Value.ToArray());
+            var copy = map.Copy();
+            map.Set(found, version: 9, [key]);
+            Assert.Equal(before, copy.Find([key]).Row.Value.ToArray());
+        }
+
+        Assert.Equal<byte>([1, 2, 3, 4], map.List([]).SelectMany(static row => row.Value.ToArray()));
+        Assert.Equal(4, map.Count);
+    }
+
     [Theory]
     [InlineData(1, 20)]
     [InlineData(2, 300)]

@@ -44,6 +44,28 @@ public sealed class TablesWalkTests
         Assert.Throws<TablesException>(() => Submit(machine, "get", Value.Of("key-7")));
     }
 
+    [Theory]
+    [InlineData(Levels.StoresWork - 1, true)]
+    [InlineData(Levels.StoresWork, false)]
+    public void ExpiryTimes_AreInTheHead_WhileThePreviousReleaseMayComeBack(int level, bool areInHead)
+    {
+        var machine = Create(ShippedMachines.Catalog.Find("kv")!);
+        var group = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
+        machine.Apply(machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1, group)), replies: null);
+        for (var key = 0; key < 1000; key++)
+        {
+            Submit(machine, "put", Value.Of($"key-{key}"), Large);
+            Submit(machine, "touch", Value.Of($"key-{key}"), Value.Of(60));
+        }
+
+        var tables = new ReplicaTables(new MemoryTables(), new RowCache(bytesMax: 0), DiskReplica.IgnoreLeaks());
+        var catalog = tables.Save(machine.CaptureHead(), tables.Mark);
+
+        Assert.Equal(areInHead, catalog.HeadBytes > 10_000);
+        Assert.Equal(areInHead, MemoryUsage.Of(machine).Data > 0);
+        Assert.Equal(machine.TimeMs + 60_000, machine.FindDueTime());
+    }
+
     [Fact]
     public void FailedRead_ThatAHandlerHasCaught_StillStopsTheReplica()
     {
@@ -225,9 +247,17 @@ public sealed class TablesWalkTests
         var onDisk = new DiskReplica(() => Create(type), seed);
         var waiting = new Queue<(string Call, Value[] Arguments)>();
         var first = GroupConfiguration.Initial([new Member(new ReplicaId(0))]);
-        Apply(Entry.Read(Entry.Pack(1, first.Raised(Levels.Newest, MachineDefinition.FirstVersion))));
+
+        // Some stores have expiry times before these can be on disk.
+        var raisedAt = seed % 4 == 0 ? 300 : 0;
+        Apply(Entry.Read(Entry.Pack(1, first.Raised(Levels.Floor, MachineDefinition.FirstVersion))));
         for (var step = 0; step < 600; step++)
         {
+            if (step == raisedAt)
+            {
+                Apply(Entry.Read(Entry.Pack(inMemory.TimeMs, first.Raised(Levels.Newest, MachineDefinition.FirstVersion))));
+            }
+
             _ = history.Learn(Apply(history.Next())).Count();
             if (history.Chance(10))
             {
@@ -263,7 +293,7 @@ public sealed class TablesWalkTests
 
             Apply(Pack(inMemory, TransferOperations.Cut, Id));
             var parts = inMemory.TakeCuts().SelectMany(static cut => cut.Parts).ToList();
-            waiting.Enqueue((TransferOperations.Stage, [Id, Value.Of(Levels.Newest)]));
+            waiting.Enqueue((TransferOperations.Stage, [Id, Value.Of(inMemory.Level)]));
             foreach (var (number, part) in parts.Index())
             {
                 waiting.Enqueue((TransferOperations.Load, [Id, Value.Of(number), Value.OfJson(part)]));

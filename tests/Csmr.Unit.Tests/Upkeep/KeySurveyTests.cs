@@ -2,6 +2,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services.KeyValue;
+using Csmr.Unit.Tests.Replication;
 
 namespace Csmr.Unit.Tests.Upkeep;
 
@@ -39,25 +40,25 @@ public sealed class KeySurveyTests
     public void Half_AfterAMove_IsWithinTheKeysThatEachGroupHas()
     {
         var (home, spare) = (new GroupId("home"), new GroupId("spare"));
-        var (machine, empty) = (Create(), Create());
-        var (atHome, atSpare) = (new KeyLocations(home, Create, retentionMs: 1), new KeyLocations(spare, Create, retentionMs: 1));
-        Assert.Equal((0, null), new KeySurvey(spare, empty, atSpare, counter: null).HalveBytes());
+        var (atHome, atSpare) = (KeyLocationsTests.Create(home, Store), KeyLocationsTests.Create(spare, Store));
+        var machine = atHome.OwnMachine;
+        var moves = new KeyMoves(home, atHome, retentionMs: 1);
+        Assert.Equal((0, null), new KeySurvey(spare, atSpare, counter: null).HalveBytes());
         for (var key = 0; key < 100; key++)
         {
             Value[] arguments = [Value.Of($"{key:00}"), Value.OfJson("1"u8.ToArray()), Value.Null];
             machine.Apply(new Invocation(Store.Definition.Find("put")!, arguments), new ApplyContext(new Slot(1), 1, SessionId.None));
         }
 
-        var packed = atHome.Export(home, "60", null, spare, machine, timeMs: 1).Fields[0];
-        atSpare.Import(home, packed, empty);
-        atHome.Release(home, packed, Value.Of(true), machine);
-        var received = new KeySurvey(spare, empty, atSpare, counter: null);
+        var packed = moves.Export(home, "60", null, spare, timeMs: 1).Fields[0];
+        new KeyMoves(spare, atSpare, retentionMs: 1).Import(home, packed);
+        moves.Release(home, packed, Value.Of(true));
+        var received = new KeySurvey(spare, atSpare, counter: null);
 
-        Assert.Equal(("home", "30", "60"), Describe(new KeySurvey(home, machine, atHome, counter: null).HalveBytes().Half!));
+        Assert.Equal(("home", "30", "60"), Describe(new KeySurvey(home, atHome, counter: null).HalveBytes().Half!));
         Assert.Equal(("home", "80", null), Describe(received.HalveBytes().Half!));
         Assert.True(received.HasReceivedKeys);
 
-        static IStateMachine Create() => Store.Create(MachineSettings.Defaults(Store.Definition));
         static (string, string, string?) Describe(KeyShare keys) => (keys.OriginalGroup.Name, keys.From, keys.To);
     }
 

@@ -86,7 +86,7 @@ internal sealed class MachineRig(int level = Levels.Newest)
             Assert.Null(IsLost(next.Message) ? null : machine.Receive(next.Message, new ApplyContext(default, Machine.TimeMs, SessionId.None)));
         }
 
-        machine.CheckIndexes();
+        machine.State.CheckIndexes();
         Machine = Machine.Copy();
     }
 }

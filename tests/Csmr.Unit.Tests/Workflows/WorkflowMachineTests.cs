@@ -21,6 +21,28 @@ public sealed class WorkflowMachineTests
     }
 
     [Fact]
+    public void Instance_WithALargeRowAndManyEvents_EndsAndGoes_WithoutCopyingTheRowForEach()
+    {
+        const int Events = 2500, StatusChars = 100_000;
+        var machine = new MachineUnderTest(new WorkflowMachineType()) { Version = Levels.Newest };
+        var state = ((WorkflowMachine)machine.Machine).State;
+        machine.Call("start-workflow", ("key", "w"), ("name", "Flow"));
+        for (var count = 0; count < Events; count++)
+        {
+            machine.Call("raise-event", ("key", "w"), ("name", "go"));
+        }
+
+        state.SetInstance("w", state.FindInstance("w")! with { CustomStatus = new string('s', StatusChars) });
+        state.EndCall();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(Value.Of(true), machine.Call("terminate-workflow", ("key", "w"))["changed"]);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Events * (long)StatusChars / 10);
+        machine.Call("purge-workflow", ("key", "w"));
+        Assert.Equal(0, ((WorkflowMachine)machine.Machine).RowBytes);
+    }
+
+    [Fact]
     public void Snapshot_ThatIsCutOrTooLong_IsRefused()
     {
         var type = new WorkflowMachineType();

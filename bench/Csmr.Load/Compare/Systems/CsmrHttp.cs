@@ -96,29 +96,4 @@ public sealed class CsmrHttp(Uri url, string name = "CSMR", string put = "put", 
 
         public byte[] Release { get; } = Encoding.UTF8.GetBytes($$"""{"key":"{{key}}","owner":"client-{{client}}"}""");
     }
-
-    /// <summary>The beginning of the puts of one client, each with a key of its own. It is changed in place: what a key costs shall be the servers' part.</summary>
-    private sealed class KeyedHead
-    {
-        private readonly byte[] _head;
-        private readonly int _lastDigit;
-
-        public KeyedHead(string path, string prefix)
-        {
-            _head = HttpConnection.Head(path, $"Idempotency-Key: \"{prefix}00000000\"\r\n");
-            _lastDigit = _head.AsSpan().LastIndexOf((byte)'"') - 1;
-        }
-
-        public ReadOnlySpan<byte> Next()
-        {
-            var digit = _lastDigit;
-            for (; _head[digit] == '9'; digit--)
-            {
-                _head[digit] = (byte)'0';
-            }
-
-            _head[digit]++;
-            return _head;
-        }
-    }
 }

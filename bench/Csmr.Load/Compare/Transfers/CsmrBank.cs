@@ -16,7 +16,7 @@ internal sealed class CsmrBank(string name, Uri url) : HttpTarget(name, url)
         services:
           wallets: {machine: wallet{{(groups > 1 ? GetPartitions(groups) : "")}} }
           jobs: {machine: queue}
-        expose: [wallets, teller]
+        expose: [wallets, bank]
         """;
 
     public override ValueTask PutAsync(int client, int key, int value)
@@ -32,12 +32,6 @@ internal sealed class CsmrBank(string name, Uri url) : HttpTarget(name, url)
         connection.Compose(TransferHead, FromStart, Keys[one], ToStart, Keys[other], End);
         return connection.CallAsync();
     }
-
-    public override ValueTask GetAsync(int client, int key) => throw new NotSupportedException();
-
-    public override ValueTask LockAsync(int client) => throw new NotSupportedException();
-
-    public override ValueTask PassLockAsync(int client) => throw new NotSupportedException();
 
     private static string GetPartitions(int groups) => $$""", partitions: {hash: {buckets: 64, groups: {{groups}} } }""";
 }

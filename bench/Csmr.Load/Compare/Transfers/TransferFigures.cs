@@ -9,7 +9,6 @@ internal sealed class TransferFigures(Contest contest, Results results, Action<s
 
     // The gauges of replicas are up to a second old.
     private static readonly TimeSpan GaugeAge = TimeSpan.FromSeconds(1.5);
-    private static readonly TimeSpan PeerWarmUp = TimeSpan.FromSeconds(4);
 
     private static readonly Load Deposit = new("deposit", "a deposit into any of 10,000 accounts", Loads.Put.Call);
     private static readonly Load Spread = new("transfer", "a transfer between any two of 10,000 accounts", Loads.Pair.Call);
@@ -21,8 +20,9 @@ internal sealed class TransferFigures(Contest contest, Results results, Action<s
 
     public async Task MeasureAsync()
     {
-        await using var postgres = new PostgresBank();
-        await postgres.StartAsync(cancellation);
+        await using var postgres = new ReplicatedPostgres();
+        await using var accounts = new PostgresBank(postgres);
+        await postgres.StartAsync(accounts.FillAsync, cancellation);
         await using var one = await StartAsync(groups: 1);
         await using var two = await StartAsync(groups: 2);
         await using var eight = await StartAsync(groups: 8);
@@ -30,7 +30,7 @@ internal sealed class TransferFigures(Contest contest, Results results, Action<s
         await using var inTwo = new CsmrBank("2 groups", two.Url);
         await using var inEight = new CsmrBank("8 groups", eight.Url);
         Side[] ours = [new(inOne, one), new(inTwo, two), new(inEight, eight)];
-        await contest.PrepareAsync(postgres, PeerWarmUp, Deposit, Spread);
+        await contest.PrepareAsync(accounts, ReplicatedPostgres.WarmUp, Deposit, Spread);
         foreach (var side in ours)
         {
             await contest.PrepareAsync(side.Target, Deposit, Spread, Spread);
@@ -38,13 +38,12 @@ internal sealed class TransferFigures(Contest contest, Results results, Action<s
 
         foreach (var (load, clients) in ((Load, int)[])[(Deposit, 64), (Spread, 64), (Hot, 64), (Spread, 1), (Hot, 1)])
         {
-            var cell = await contest.MeasureAsync(Part, load, clients, [.. ours, new Side(postgres, postgres)]);
+            var cell = await contest.MeasureAsync(Part, load, clients, [.. ours, new Side(accounts, postgres)]);
             foreach (var (side, measured) in ours.Zip(cell.Sides))
             {
-                var ratios = measured.RatiosTo(cell.Sides[^1], static sample => sample.PerSecond);
-                var figure = $"{Statistics.Describe(ratios)} times PostgreSQL; for a call {await CountAsync(side, load, clients)}";
-                results.Figures.Add(new FurtherFigure(Part, $"{load.Name}, {side.Target.Name}, clients: {clients}", figure, "", ratios));
-                log($"{results.Figures[^1].What}: {figure}");
+                var figure = ReplicatedPostgres.Compare(cell, measured, $"; for a call {await CountAsync(side, load, clients)}");
+                results.Figures.Add(figure);
+                log($"{figure.What}: {figure.Ours}");
             }
         }
     }

@@ -3,6 +3,7 @@ using Csmr.Composition.Manifests;
 using Csmr.Composition.Model;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Machines;
 
 namespace Csmr.Composition.Compiling.Checks;
 
@@ -28,7 +29,7 @@ internal static class PlanChecks
     /// <summary>Checks that the groups of an atomic operation lose their data together or not at all (see <see cref="GroupPlan.ForgetsWith"/>).</summary>
     public static void CheckDurability(IReadOnlyList<GroupPlan> groups, IReadOnlyList<OperationPlan> operations, IReadOnlyList<ManifestFile> files, FindingList findings)
     {
-        var byId = groups.ToDictionary(static group => group.Id);
+        var byId = GroupPlan.MapShards(groups);
         foreach (var operation in operations.Where(static operation => operation is { Consistency: Consistency.Atomic, Steps.Count: > 1 }))
         {
             GroupPlan[] reached = [.. operation.Steps.SelectMany(static step => step.Router.Groups).Distinct().Select(id => byId[id]).OrderByDescending(static group => group.Durability == Durability.Memory)];
@@ -39,16 +40,36 @@ internal static class PlanChecks
 
             findings.Add(
                 FindingCodes.MixedDurability,
-                files.SelectMany(static file => file.Services).First(service => service.Name.Value == reached[0].Service).Name.Position,
+                files.SelectMany(static file => file.Services)
+                    .First(service => service.Name.Value == reached[0].Shards[0].Service).Name.Position,
                 $"group '{reached[0].Id}' stores its data only in memory, but the atomic operation '{operation.Service}.{operation.Name}' also calls '{other.Id}', which keeps its data when '{reached[0].Id}' loses them",
                 "give both the same durability and the same nodes, or write 'consistency: independent' for the operation");
+        }
+    }
+
+    /// <summary>Checks that no store has two shards in one group. A call on all its keys would meet both twice.</summary>
+    public static void CheckStores(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)
+    {
+        var stores = plan.Operations.SelectMany(static operation => operation.Steps).Select(static step => step.Store)
+            .Concat(plan.Followed.Select(static store => store.All)).OfType<StoreGroups>().Distinct();
+        var pairs = stores.SelectMany(
+            static store => store.Shards.Zip(store.Holders).GroupBy(static one => one.Second, static one => one.First));
+        foreach (var shards in pairs.Where(static group => group.Count() > 1))
+        {
+            var names = shards.Select(static shard => shard.Service.ToString()).ToArray();
+            findings.Add(
+                FindingCodes.BadSharing,
+                files.SelectMany(static file => file.Services).First(service => service.Name.Value == names[1]).Name.Position,
+                $"'{names[0]}' and '{names[1]}' are parts of one partition, but share the group '{shards.Key.Service}'",
+                $"write 'group: {names[1]}' at '{names[1]}'");
         }
     }
 
     /// <summary>Warns of <c>threads</c> at a machine that prepares no calls.</summary>
     public static void WarnOfIdleThreads(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)
     {
-        foreach (var group in plan.Groups.Where(static group => group.Threads > 1).DistinctBy(static group => group.Service))
+        foreach (var group in plan.Groups.Where(static group => group.Threads > 1).Select(static group => group.Shards[0])
+            .DistinctBy(static one => one.Service))
         {
             if (TryCreateMachine(group) is not (null or IParallelStateMachine))
             {
@@ -71,7 +92,8 @@ internal static class PlanChecks
         {
             var isFirst = UndoRules.FindFirstPhase(operation);
             var saved = operation.Steps.Where((step, index) => isFirst[index] && step.Operation.Access == OperationAccess.Update).SelectMany(static step => step.Router.Groups).Distinct();
-            foreach (var group in saved.Select(plan.Group).OfType<GroupPlan>().Where(group => reported.Add(group.Service) && SavesWholeState(group)))
+            foreach (var group in saved.Select(plan.Shard).OfType<ShardPlan>()
+                .Where(group => reported.Add(group.Service) && SavesWholeState(group)))
             {
                 var service = files.SelectMany(static file => file.Services).First(service => service.Name.Value == group.Service);
                 findings.Add(
@@ -128,10 +150,10 @@ internal static class PlanChecks
         }
     }
 
-    private static bool SavesWholeState(GroupPlan group) =>
+    private static bool SavesWholeState(ShardPlan group) =>
         TryCreateMachine(group) is not (null or IUndoableStateMachine or IDivisibleStateMachine);
 
-    public static IStateMachine? TryCreateMachine(GroupPlan group)
+    public static IStateMachine? TryCreateMachine(ShardPlan group)
     {
         try
         {

@@ -4,10 +4,11 @@ import { newKey, send } from './api.js';
 import { size } from './jobs.js';
 import { count, list, listSome, some } from './parts.js';
 import { ask, tell } from './question.js';
+import { findGroup } from './tree.js';
 
 const day = text => text ? new Date(text).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' }) : '';
 const pathOf = kept => `/v1/checkpoints/${encodeURIComponent(kept.checkpoint)}`;
-const countGroups = services => services.reduce((sum, service) => sum + service.groups.length, 0);
+const countGroups = services => new Set(services.flatMap(service => service.groups)).size;
 
 /** The services that a checkpoint has if none is named. */
 const findUsual = ({ services }) => services.every(service => service.isInMemory) ? services : services.filter(service => !service.isInMemory);
@@ -61,12 +62,14 @@ async function remove(page, kept) {
 /** Says how much a restore takes back. Only leaders know the ends of their logs, and the checkpoint may be of another cluster. */
 function describeLoss(page, kept) {
   const groups = new Map(page.now.groups.map(group => [group.group, group]));
-  const silent = kept.groups.map(({ group }) => group).filter(name => groups.get(name)?.problem === 'no-leader');
-  const since = kept.groups.map(({ group, slot }) => (groups.get(group)?.lastSlot ?? -1) - slot);
+  const slots = new Map(kept.groups.map(({ group, slot }) => [findGroup(page.composition, group), slot]));
+  const silent = [...slots.keys()].filter(name => groups.get(name)?.problem === 'no-leader');
+  const since = [...slots].map(([group, slot]) => (groups.get(group)?.lastSlot ?? -1) - slot);
   const entries = since.reduce((sum, number) => sum + number, 0);
   return silent.length ? `All changes since then are lost. Their number is not known, because no leader answers for ${listSome(silent)}.`
     : page.fault || entries === 0 || since.some(number => number < 0) ? 'All changes since then are lost.'
-      : `All changes since then are lost: about ${count(entries)} log ${entries === 1 ? 'entry' : 'entries'} in ${some(kept.groups.length, 'group')}.`;
+      : `All changes since then are lost: about ${count(entries)} log ${entries === 1 ? 'entry' : 'entries'} `
+        + `in ${some(slots.size, 'group')}.`;
 }
 
 async function restore(page, kept) {

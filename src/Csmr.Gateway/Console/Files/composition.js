@@ -4,6 +4,7 @@ import { makeAddress } from './address.js';
 import { Poll, call, newKey, read, readAllGroups, uniqueName } from './api.js';
 import { parse, show, showName, visible } from './json.js';
 import { Part, count, head, setTitle } from './parts.js';
+import { findGroup } from './tree.js';
 import './picture.js';
 
 const states = { done: 'done', skipped: 'skipped', 'not-reached': 'not reached', refused: 'refused', faulted: 'failed', undone: 'rolled back' };
@@ -237,8 +238,9 @@ class Composition extends Part {
 
   /** Before a call: the steps, and the meaning of the arguments. */
   #plan({ steps, consistency, arguments: all }) {
+    const name = shards => shards.map(shard => findGroup(this.composition, shard)).join(' or ');
     const where = ({ groups, conditional }) =>
-      `${conditional ? 'On a condition, in' : 'In'} ${groups.length > 4 ? `one of ${groups.length} groups` : groups.join(' or ')}`;
+      `${conditional ? 'On a condition, in' : 'In'} ${groups.length > 4 ? `one of ${groups.length} groups` : name(groups)}`;
     const explained = all.filter(argument => argument.summary);
     return html`<h3>${steps.length < 2 ? 'Step' : `Steps, ${consistency === 'atomic' ? 'all or nothing' : 'one after the other'}`}</h3>
       <ol class="planned">${steps.slice(0, 20).map((step, i) => html`<li><b class="number">${i + 1}</b>

@@ -1,4 +1,5 @@
 // Reads the data of a store a page at a time, or one item of it.
+import { groupOf } from './reader.js';
 
 export const pageOf = 100;
 
@@ -77,8 +78,10 @@ export async function readParts(reader, group, read) {
       throw cause;
     }
 
-    const alike = new Set(reader.me.stores.filter(other => other.machine === reader.store.machine).flatMap(other => other.groups));
-    const parts = [...alike].map(at => read(at).catch(other => at !== group && isMoved(other) ? [] : Promise.reject(other)));
+    const stores = reader.me.stores.filter(other => other.machine === reader.store.machine);
+    const alike = new Set(stores.flatMap(store => store.groups.map(shard => groupOf(store, shard))));
+    const first = groupOf(reader.store, group);
+    const parts = [...alike].map(at => read(at).catch(other => at !== first && isMoved(other) ? [] : Promise.reject(other)));
     return (await Promise.all(parts)).flat();
   }
 }

@@ -7,6 +7,9 @@ const replaced = ['peek', 'dead', 'schedules'];
 
 const post = (path, values) => read(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: write(values) }, parse);
 
+/** A store lists its shards. A shard has the name of its group, unless that is shared. @param {any} store @param {string} [shard] */
+export const groupOf = ({ sharedGroups = {} }, shard) => Object.hasOwn(sharedGroups, shard) ? sharedGroups[shard] : shard;
+
 export class Reader {
   /** @param {any} me the document of /v1/me @param {any[]} operations @param {{ groups: string[], homes: string[] }} store */
   constructor(me, operations, store) {
@@ -37,7 +40,7 @@ export class Reader {
 
   /** The group that has an item; undefined if it is not known. @param {{ group?: string, at?: string }} item */
   placeOf({ group, at }) {
-    return this.readsGroups || this.store.groups.length === 1 ? at || group : undefined;
+    return this.readsGroups || this.store.groups.length === 1 ? at || groupOf(this.store, group) : undefined;
   }
 
   /** @param {string} group @param {string} own @param {object} [values] @param {string} [at] the group that has a part of the keys after a move */

@@ -32,6 +32,15 @@ function findWay(nodes, from, to) {
   return ways.get(to);
 }
 
+/** Steps and checkpoints name the shards of a service. These have the names of their groups, unless the groups are shared. */
+const shardsOf = service => service.shards ?? service.groups;
+
+/** The group of a shard. @param {{ services: any[] } | undefined} composition @param {string} shard */
+export function findGroup(composition, shard) {
+  const service = composition?.services.find(one => one.shards?.includes(shard));
+  return service ? service.groups[service.shards.indexOf(shard)] : shard;
+}
+
 /**
  * Finds the path of an operation. An operation of several steps is defined in an extension, so the path passes there.
  * @param {Map<string, Node>} nodes @param {any} [operation] @param {string[]} [reached] the groups of its last call
@@ -45,7 +54,7 @@ export function findPath(nodes, operation, reached) {
 
   const all = [...nodes.values()];
   const ends = operation.steps.map(step => {
-    const possible = all.filter(node => node.service?.groups.some(group => step.groups.includes(group)));
+    const possible = all.filter(node => node.service && shardsOf(node.service).some(shard => step.groups.includes(shard)));
     const used = possible.filter(node => node.service.groups.some(group => reached?.includes(group)));
     return (used.length ? used : possible).map(node => node.name);
   });

@@ -138,7 +138,7 @@ internal sealed partial class BackupMaker(
             var id = await Target.BeginAsync(cluster, self.Name, dueAt ?? clock.GetUtcNow(), stopping);
             job.Name(id);
             await checkpoints.Maker.MakeAsync(
-                job, id, checkpoints.FindGroups(services: null), content => Target.WriteAsync(content, Rules, stopping));
+                job, id, checkpoints.FindShards(services: null), content => Target.WriteAsync(content, Rules, stopping));
             _failure = null;
             LogMade(id, Target.Place);
             await PruneAsync(job, cluster, stopping);

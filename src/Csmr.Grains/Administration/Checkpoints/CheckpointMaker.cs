@@ -17,14 +17,14 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <param name="clock">The time.</param>
 internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader cuts, TimeProvider clock)
 {
-    private const int TriesMax = 3;
+    private const int TriesMax = 5;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Makes a checkpoint in a store.</summary>
-    public Task MakeAsync(Job job, string id, IReadOnlyList<GroupPlan> groups, ICheckpointStore store) =>
-        MakeAsync(job, id, groups, async content =>
+    public Task MakeAsync(Job job, string id, IReadOnlyList<ShardPlan> shards, ICheckpointStore store) =>
+        MakeAsync(job, id, shards, async content =>
         {
             using var writer = store.Create(content.Head);
             await foreach (var part in content.Parts)
@@ -38,22 +38,22 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
     /// <summary>Makes a checkpoint.</summary>
     /// <param name="job">Is told about the progress.</param>
     /// <param name="id">Its name.</param>
-    /// <param name="groups">The groups.</param>
+    /// <param name="shards">All shards of its services.</param>
     /// <param name="keep">Reads the content and keeps it.</param>
     /// <param name="wantsRequests">False if it will never be restored.</param>
     /// <returns>Completes when it is kept.</returns>
     public async Task MakeAsync(
-        Job job, string id, IReadOnlyList<GroupPlan> groups, Func<CheckpointContent, Task> keep, bool wantsRequests = true)
+        Job job, string id, IReadOnlyList<ShardPlan> shards, Func<CheckpointContent, Task> keep, bool wantsRequests = true)
     {
         job.Begin("cut");
-        var (cut, byName, steps) = await CutAsync(groups, wantsRequests);
+        var (cut, byName, steps) = await CutAsync(shards, wantsRequests);
         GroupId[] names = [.. byName.Select(static group => group.Id)];
         await using var holding = Hold(names, cut);
         try
         {
-            var head = MakeHead(id, groups, FindStep) with { HasRequests = wantsRequests && HasRequests(steps) };
-            var homes = names.ToDictionary(static name => name, name => head.HasRequests ? FindHomes(groups, name, FindStep(name)) : []);
-            await keep(new CheckpointContent(head, ReadAsync(job, cut, groups, byName.Except(groups), homes)));
+            var head = MakeHead(id, shards, FindStep) with { HasRequests = wantsRequests && HasRequests(steps) };
+            var homes = names.ToDictionary(static name => name, name => head.HasRequests ? FindHomes(shards, name, FindStep(name)) : []);
+            await keep(new CheckpointContent(head, ReadAsync(job, cut, shards, names, homes)));
         }
         finally
         {
@@ -63,17 +63,24 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         SettledStep FindStep(GroupId name) => steps[Array.IndexOf(names, name)];
     }
 
-    /// <summary>Cuts one group whose states come as items, and reads their parts. Keys that were moved there are among them.</summary>
+    /// <summary>Cuts the group of a shard, and reads the items of its service. Keys that were moved there are among them.</summary>
     /// <exception cref="NotDoneException">The group cannot be cut or read now.</exception>
-    public async IAsyncEnumerable<byte[]> ReadGroupAsync(GroupPlan group)
+    public async IAsyncEnumerable<byte[]> ReadServiceAsync(ShardPlan shard)
     {
-        var (cut, _) = await CutExactlyAsync([group], [group.Id]);
+        var group = plan.Group(shard.Group)!;
+        var (cut, _) = await CutExactlyAsync([group], [shard]);
         await using var holding = Hold([group.Id], cut);
         try
         {
+            // A group that was shared may still have the entities of removed services.
+            var isWanted = shard.Id == group.Id;
             await foreach (var part in cuts.ReadAsync(group.Id, cut).TakeWhile(static part => part.Length > 0))
             {
-                if (!StateCut.IsOriginalGroup(part, out _))
+                if (StateCut.IsOriginalGroup(part, out var home))
+                {
+                    isWanted = plan.Shard(home) is { } known && (known.Service == shard.Service || !group.IsShared);
+                }
+                else if (isWanted)
                 {
                     yield return part;
                 }
@@ -91,15 +98,16 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
     private async IAsyncEnumerable<CheckpointPart> ReadAsync(
         Job job,
         string cut,
-        IReadOnlyList<GroupPlan> groups,
-        IEnumerable<GroupPlan> others,
+        IReadOnlyList<ShardPlan> shards,
+        GroupId[] groups,
         Dictionary<GroupId, int[]> homesOfRequests,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         job.Begin("read");
-        foreach (var group in groups.Concat(others))
+        foreach (var group in shards.Select(static shard => shard.Group).Union(groups).Select(id => plan.Group(id)!))
         {
-            var (position, isItemized) = (FindPosition(groups, group.Id), IsItemized(group));
+            var position = group.IsRetired ? -1 : FindPosition(shards, group.Id);
+            var isItemized = IsItemized(group.Shards[0]);
             var isInRequests = false;
             await foreach (var part in cuts.ReadAsync(group.Id, cut, cancellationToken))
             {
@@ -116,8 +124,8 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
                 }
                 else if (isItemized && StateCut.IsOriginalGroup(part, out var home))
                 {
-                    // The next items are keys that were moved there. They belong to the state of their original group.
-                    position = FindPosition(groups, home);
+                    // The next items are those of another shard of the group, or keys that were moved there.
+                    position = FindPosition(shards, home);
                 }
                 else if (position >= 0)
                 {
@@ -132,13 +140,13 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
 
     /// <summary>Cuts groups, together with all groups that have keys of theirs. The original group knows where its keys went first, and each group that had them knows where they went next.</summary>
     private async Task<(string Id, GroupPlan[] ByName, IReadOnlyDictionary<int, SettledStep> Steps)> CutAsync(
-        IReadOnlyList<GroupPlan> wanted, bool wantsRequests)
+        IReadOnlyList<ShardPlan> wanted, bool wantsRequests)
     {
-        for (var groups = wanted; ;)
+        for (var groups = plan.GroupsOf(wanted); ;)
         {
             GroupPlan[] byName = [.. groups.OrderBy(static group => group.Id.Name, StringComparer.Ordinal)];
             GroupId[] names = [.. byName.Select(static group => group.Id)];
-            var (cut, steps) = await CutExactlyAsync(byName, names);
+            var (cut, steps) = await CutExactlyAsync(byName, wanted);
 
             // If two groups speak of the same keys, the one that knows of more moves is right.
             GroupId[] missing =
@@ -150,7 +158,7 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
                     .SelectMany(stay => wantsRequests && HasRequests(steps) ? ListHolders(stay) : [stay.Group])
                     .Except(names),
             ];
-            var isMixed = byName.Select((group, position) => (group.Service, ReadCut(steps[position]).Version))
+            var isMixed = byName.Select((group, position) => (Service: group.Family, ReadCut(steps[position]).Version))
                 .Distinct().GroupBy(static group => group.Service, StringComparer.Ordinal).Any(static service => service.Count() > 1);
             if (missing.Length == 0 && !isMixed)
             {
@@ -168,20 +176,25 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         }
     }
 
-    // A slow failover is enough for a group to give a cut up.
-    private async Task<(string Id, IReadOnlyDictionary<int, SettledStep> Steps)> CutExactlyAsync(GroupPlan[] byName, GroupId[] names)
+    // A slow failover or a busy server is enough for a group to give a cut up. It refuses the next one until the late group has caught up.
+    private async Task<(string Id, IReadOnlyDictionary<int, SettledStep> Steps)> CutExactlyAsync(
+        GroupPlan[] byName, IReadOnlyList<ShardPlan> wanted)
     {
+        var names = Array.ConvertAll(byName, static group => group.Id);
+        var services = wanted.Select(static shard => shard.Service).Distinct();
+        var shared = await byName.ToAsyncEnumerable().Where(async (group, _) => await calls.HasShardsAsync(group)).ToListAsync();
         for (var tries = 1; ; tries++)
         {
             var cut = new GatewaySession().Id.ToString();
             try
             {
-                return (cut, await calls.MulticastAsync(names, ParseRequest(cut), TransferPrograms.Cut(byName, cut)));
+                var program = TransferPrograms.Cut(byName, cut, group => shared.Contains(group) ? services : null);
+                return (cut, await calls.MulticastAsync(names, ParseRequest(cut), program));
             }
             catch (NotDoneException cause) when (cause.Code == TransferClient.GivenUp && tries < TriesMax)
             {
                 cuts.Hold(names, cut, isWanted: false);
-                await Task.Delay(RetryPause, clock);
+                await Task.Delay(FirstRetryPause * (1 << (tries - 1)), clock);
             }
         }
     }
@@ -193,11 +206,12 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         .Append(range.Group);
 
     /// <summary>R11: a group does not know the key of a request. So its requests go with each group whose keys it has, or has had.</summary>
-    private static int[] FindHomes(IReadOnlyList<GroupPlan> groups, GroupId group, SettledStep step) =>
+    private static int[] FindHomes(IReadOnlyList<ShardPlan> shards, GroupId group, SettledStep step) =>
     [
         .. ReadCut(step).KeyRanges.Select(static place => place.OriginalGroup).Append(group).Distinct()
-            .Select(home => FindPosition(groups, home))
-            .Where(position => position >= 0 && !groups[position].IsSpare),
+            .Select(home => FindPosition(shards, home))
+            .Where(position => position >= 0 && !shards[position].IsSpare)
+            .DistinctBy(position => shards[position].Group),
     ];
 
     private static bool HasRequests(IReadOnlyDictionary<int, SettledStep> steps) =>
@@ -205,11 +219,11 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
 
     private static CutAnswer ReadCut(SettledStep step) => TransferOperations.ReadCut(step.Result.Outcome!);
 
-    private static int FindPosition(IReadOnlyList<GroupPlan> groups, GroupId id)
+    private static int FindPosition(IReadOnlyList<ShardPlan> shards, GroupId id)
     {
-        for (var i = 0; i < groups.Count; i++)
+        for (var i = 0; i < shards.Count; i++)
         {
-            if (groups[i].Id == id)
+            if (shards[i].Id == id)
             {
                 return i;
             }
@@ -218,7 +232,7 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         return -1;
     }
 
-    private CheckpointHead MakeHead(string id, IReadOnlyList<GroupPlan> groups, Func<GroupId, SettledStep> findStep) => new()
+    private CheckpointHead MakeHead(string id, IReadOnlyList<ShardPlan> shards, Func<GroupId, SettledStep> findStep) => new()
     {
         Id = id,
         Composition = plan.Name,
@@ -226,17 +240,18 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         CreatedAtMs = clock.GetUtcNow().ToUnixTimeMilliseconds(),
         Groups =
         [
-            .. groups.Select(group => new CheckpointGroup(
-                group.Id.Name, group.Service, group.Machine.Definition.Name, IsItemized(group), findStep(group.Id).Slot)
+            .. shards.Select(shard => new CheckpointGroup(
+                shard.Id.Name, shard.Service, shard.Definition.Name, IsItemized(shard), findStep(shard.Group).Slot)
             {
-                MachineVersion = ReadCut(findStep(group.Id)).Version,
-                Keys = RestorePlan.DescribeKeys(group),
+                MachineVersion = ReadCut(findStep(shard.Group)).Version,
+                Keys = RestorePlan.DescribeKeys(shard),
+                SharedIn = plan.Group(shard.Group)!.IsShared ? shard.Group.Name : "",
             }),
         ],
     };
 
     private static RequestId ParseRequest(string cut) => new(SessionId.TryParse(cut, out var session) ? session : default, 1, 0);
 
-    /// <summary>Whether the states of a group come as items.</summary>
-    public static bool IsItemized(GroupPlan group) => group.Machine.Create(group.Settings) is IItemizedStateMachine;
+    /// <summary>Whether the states of a shard come as items.</summary>
+    public static bool IsItemized(ShardPlan shard) => shard.Machine.Create(shard.Settings) is IItemizedStateMachine;
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Machines;
 using Csmr.Replication.Machine;
@@ -12,6 +13,9 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <summary>Restores checkpoints. It first brings the states to their groups, part by part, unseen by clients. Then one composite operation puts all in place (R2).</summary>
 internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider clock)
 {
+    // Requests are refused as soon as a group gets them. So they wait until the whole file has been read, unless they are too many.
+    private const int HeldRequestBytesMax = 32 << 20;
+
     private const int RaiseTries = 20;
 
     private const string KeysDoNotFit = " The idempotency keys of the checkpoint need that memory. Restore it with the partitions "
@@ -40,21 +44,21 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
     {
         job.NameSkipped(plan.Skipped);
         var restore = key ?? new GatewaySession().Id;
-        var targets = plan.Targets.ToDictionary(
-            static group => group.Id,
-            group => new Target(calls, clock, group, restore.ToString(), VersionFor(group, content.Head, plan)));
+        var targets = plan.Targets.ToDictionary(static shard => shard.Id, shard => Open(shard, VersionFor(shard, content.Head, plan)));
+        ShardPlan[] retired = [.. plan.Retired.Select(static group => group.Shards[0])];
+        Target[] staged = [.. targets.Values, .. retired.Select(shard => Open(shard, MachineDefinition.FirstVersion))];
         try
         {
-            await Task.WhenAll(targets.Values.Select(target => target.StageAsync(namesBuild: content.Head.HasRequests)));
+            await Task.WhenAll(staged.Select(target => target.StageAsync(namesBuild: content.Head.HasRequests)));
             await LoadAsync(job, content, plan, targets);
             job.Begin("commit");
-            GroupId[] names = [.. plan.Targets.Select(static group => group.Id)];
+            GroupId[] names = [.. plan.Groups.Select(static group => group.Id)];
             var program = TransferPrograms.Commit(
-                [.. plan.Targets.Select(group => (group, targets[group.Id].Parts))], restore.ToString(), identity);
+                [.. plan.Targets.Select(group => (group, targets[group.Id].Parts))], restore.ToString(), identity, retired);
             var steps = await calls.MulticastAsync(names, new RequestId(restore, 1, 0), program);
 
             // The first slots are those at which the groups said that they were ready.
-            job.Settle(names.Select((name, position) => (name, steps[names.Length + position].Slot)));
+            job.Settle(plan.Targets.Select((shard, at) => (shard.Group, steps[plan.Targets.Count + at].Slot)).Distinct());
         }
         catch (OutcomeUnknownException)
         {
@@ -68,15 +72,18 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         }
         catch
         {
-            await DiscardAsync(targets.Values);
+            await DiscardAsync(staged);
             throw;
         }
 
         if (key is not null)
         {
             // If the first request had done the restore, the state that was staged now is not needed.
-            await DiscardAsync(targets.Values);
+            await DiscardAsync(staged);
         }
+
+        Target Open(ShardPlan shard, int version) =>
+            new(calls, clock, shard, restore.ToString(), version) { Build = plan.Groups.First(group => group.Id == shard.Group).Build };
     }
 
     /// <summary>Reads a checkpoint from its beginning to its end.</summary>
@@ -99,10 +106,25 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             if (part.IsRequests)
             {
                 requests.AddRange(DropExpired(part));
+                if (requests.Sum(static one => one.Bytes.Length) > HeldRequestBytesMax)
+                {
+                    await RefuseAsync(requests, content, plan, targets);
+                }
+
                 continue;
             }
 
-            if (plan.BySource[part.Group] is [var only, ..] && !content.Head.Groups[part.Group].IsItemized)
+            var source = content.Head.Groups[part.Group];
+            if (source.IsItemized)
+            {
+                plan.Heirs.NoteItems(source.Service, StateCut.ReadItems(part.Bytes));
+            }
+            else
+            {
+                plan.Heirs.NoteSnapshot(source.Service, source.MachineVersion, part.Bytes.Span);
+            }
+
+            if (plan.BySource[part.Group] is [var only, ..] && !source.IsItemized)
             {
                 await targets[only.Id].SendAsync(part.Bytes.ToArray());
             }
@@ -121,14 +143,26 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             job.Advance(part.Bytes.Length);
         }
 
-        // They take effect at once, so they wait until the whole file has been read without damage.
+        if (plan.Heirs.Refusal is { } refusal)
+        {
+            throw new JobRefusedException(JobRefusal.Invalid, refusal);
+        }
+
+        await RefuseAsync(requests, content, plan, targets);
+        await Task.WhenAll(targets.Values.Select(static target => target.FlushAsync()));
+    }
+
+    /// <summary>Sends requests to the groups that must refuse them, and empties the list.</summary>
+    private static async Task RefuseAsync(
+        List<CheckpointPart> requests, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
+    {
         foreach (var (source, bytes, _) in requests)
         {
-            var refusers = plan.FindRefusers(source, content.Head.Groups[source]);
+            var refusers = plan.FindRefusers(source, content.Head.Groups);
             await Task.WhenAll(refusers.Select(group => targets[group.Id].RefuseAsync(bytes.ToArray())));
         }
 
-        await Task.WhenAll(targets.Values.Select(static target => target.FlushAsync()));
+        requests.Clear();
     }
 
     // G14
@@ -156,7 +190,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
     }
 
     // The partitions of a service are cut at one version.
-    private static int VersionFor(GroupPlan target, CheckpointHead head, RestorePlan plan) =>
+    private static int VersionFor(ShardPlan target, CheckpointHead head, RestorePlan plan) =>
         head.Groups.Where((_, source) => plan.BySource[source].Contains(target)).Max(static group => group.MachineVersion);
 
     private static SessionId MakeSession(string key, StoredCheckpoint checkpoint) =>
@@ -164,25 +198,28 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
     private static SessionId MakeSession(byte[] hash) => new(BitConverter.ToUInt64(hash, 0), BitConverter.ToUInt64(hash, 8));
 
-    /// <summary>A group that gets another state. Parts are sent one after the other, while the next one is filled.</summary>
-    private sealed class Target(TransferClient calls, TimeProvider clock, GroupPlan group, string id, int version)
+    /// <summary>A shard that gets another state. Parts are sent one after the other, while the next one is filled.</summary>
+    private sealed class Target(TransferClient calls, TimeProvider clock, ShardPlan shard, string id, int version)
     {
         private readonly SessionId _session = new GatewaySession().Id;
         private readonly WireWriter _part = new(StateCut.PartBytes + 1024);
         private Task _sending = Task.CompletedTask;
         private long _sequence;
 
+        public required string? Build { private get; init; }
+
         public long Parts { get; private set; }
 
         // G14: the data are compared with this server's build. Older data may also go back into a group that waits for an upgrade.
-        public Task StageAsync(bool namesBuild) => namesBuild && group.Machine is IComparedBuild
-            ? ExecuteAtLevelAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version), Value.Of(group.Build))
+        // A shared group gets its shards with its first build.
+        public Task StageAsync(bool namesBuild) => (namesBuild || shard.Id != shard.Group) && shard.Machine is IComparedBuild
+            ? ExecuteAtLevelAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version), Value.Of(Build))
             : ExecuteAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version));
 
         public async Task RefuseAsync(byte[] requests)
         {
             await _sending;
-            await calls.RequireRoomAsync(group.Id, KeysDoNotFit);
+            await calls.RequireRoomAsync(shard.Group, KeysDoNotFit);
             _sending = ExecuteAtLevelAsync(TransferOperations.Refuse, Value.Of(id), Value.OfJson(requests));
         }
 
@@ -204,7 +241,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         public async Task SendAsync(byte[] part)
         {
             await _sending;
-            await calls.RequireRoomAsync(group.Id);
+            await calls.RequireRoomAsync(shard.Group);
             _sending = ExecuteAsync(TransferOperations.Load, Value.Of(id), Value.Of(Parts++), Value.OfJson(part));
         }
 
@@ -238,8 +275,11 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
                 {
                     if (left == 0)
                     {
-                        throw new NotDoneException($"the checkpoint was made at a level that group {group.Id} has not reached: "
-                            + "finish the upgrade first (csmr upgrade finish)");
+                        throw new NotDoneException(
+                            cause.Code == NamedCalls.NotEnabled && shard.Id != shard.Group && calls.HasLevel(shard.Group)
+                            ? $"the build of group {shard.Group} lacks '{shard.Service}'. Finish the rollout first (csmr groups)"
+                            : $"the restore needs a level that group {shard.Group} has not reached: "
+                                + "finish the upgrade first (csmr upgrade finish)");
                     }
                 }
 
@@ -249,6 +289,6 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         }
 
         private Task ExecuteAsync(string operation, params ReadOnlySpan<Value> arguments) =>
-            calls.ExecuteAsync(group.Id, new RequestId(_session, ++_sequence, 0), TransferOperations.Pack(operation, arguments));
+            calls.ExecuteAsync(shard.Group, new RequestId(_session, ++_sequence, 0), TransferPrograms.PackFor(shard, operation, arguments));
     }
 }

@@ -71,7 +71,7 @@ internal sealed class CheckpointService : ICheckpoints
                 $"a checkpoint would take the room that {server} needs for its snapshots: make room, or give --checkpoints another disk");
         }
 
-        var groups = FindGroups(services);
+        var groups = FindShards(services);
         return _jobs.Start(new JobStatus { Kind = "create", Checkpoint = name }, async job =>
         {
             await Maker.MakeAsync(job, name, groups, store);
@@ -169,7 +169,7 @@ internal sealed class CheckpointService : ICheckpoints
     {
         try
         {
-            await Maker.MakeAsync(job, name, FindGroups([.. plan.Targets.Select(static group => group.Service)]), store);
+            await Maker.MakeAsync(job, name, FindShards([.. plan.Targets.Select(static group => group.Service)]), store);
         }
         catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException or CheckpointException)
         {
@@ -203,29 +203,30 @@ internal sealed class CheckpointService : ICheckpoints
     public static GroupPlan[] ListLasting(IReadOnlyList<GroupPlan> groups) =>
         groups.Where(static group => group.Durability != Durability.Memory).ToArray() is { Length: > 0 } lasting ? lasting : [.. groups];
 
-    /// <summary>Finds the groups of a checkpoint.</summary>
+    /// <summary>Finds the shards of a checkpoint.</summary>
     /// <param name="services">Its services; null for all.</param>
     /// <exception cref="JobRefusedException">They cannot be in one checkpoint.</exception>
-    public GroupPlan[] FindGroups(IReadOnlyList<string>? services)
+    public ShardPlan[] FindShards(IReadOnlyList<string>? services)
     {
-        var known = _plan.Groups.Select(static group => group.Service).ToHashSet(StringComparer.Ordinal);
+        var known = _plan.Shards.Select(static group => group.Service).ToHashSet(StringComparer.Ordinal);
         if (services?.FirstOrDefault(service => !known.Contains(service)) is { } unknown)
         {
             throw new JobRefusedException(
                 JobRefusal.Invalid, $"the composition has no service '{Suggestion.Shown(unknown)}'; it has {string.Join(", ", known.Order(StringComparer.Ordinal))}");
         }
 
-        GroupPlan[] groups =
+        ShardPlan[] shards =
         [
-            .. _plan.Groups
-                .Where(group => services?.Contains(group.Service, StringComparer.Ordinal) != false)
-                .OrderBy(static group => group.Service, StringComparer.Ordinal)
-                .ThenBy(static group => group.Part),
+            .. (services is null ? ListLasting(_plan.Groups) : _plan.Groups).Where(static group => !group.IsRetired)
+                .SelectMany(static group => group.Shards)
+                .Where(shard => services?.Contains(shard.Service, StringComparer.Ordinal) != false)
+                .OrderBy(static shard => shard.Service, StringComparer.Ordinal)
+                .ThenBy(static shard => shard.Part),
         ];
-        groups = services is null ? ListLasting(groups) : groups;
+        var groups = _plan.GroupsOf(shards);
         RequireAlike(groups);
         return groups.Length is > 0 and <= MulticastCall.DestinationsMax
-            ? groups
+            ? shards
             : throw new JobRefusedException(
                 JobRefusal.Invalid,
                 groups.Length == 0 ? "no service is named" : $"{groups.Length} groups; at most {MulticastCall.DestinationsMax} can be cut at one point: name fewer services");

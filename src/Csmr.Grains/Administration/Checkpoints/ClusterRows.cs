@@ -23,12 +23,12 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
     // It is a checkpoint that no disk keeps.
     public async Task ExportAsync(string service, Func<ReadOnlyMemory<byte>, Task> write)
     {
-        var (groups, store) = Find(service);
+        var (shards, store) = Find(service);
         try
         {
             await jobs.RunAsync(
                 new JobStatus { Kind = "export" },
-                job => checkpoints.Maker.MakeAsync(job, "export", groups, WriteAsync, wantsRequests: false));
+                job => checkpoints.Maker.MakeAsync(job, "export", shards, WriteAsync, wantsRequests: false));
         }
         catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException)
         {
@@ -55,8 +55,8 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
     public async Task<(ImportAnswer? Answer, InvocationReply? Failure)> ImportAsync(
         string service, ImportRequest rows, InvocationRequest request, string? caller)
     {
-        var (groups, store) = Find(service);
-        var import = new RowImport(plan, groups, rows.Replace);
+        var (shards, store) = Find(service);
+        var import = new RowImport(plan, shards, rows.Replace);
         var bad = new List<BadRow>();
         var good = new List<int>();
         foreach (var (at, row) in rows.Rows.Index())
@@ -93,11 +93,12 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
         return (new ImportAnswer([.. bad.OrderBy(static row => row.Row)]), null);
     }
 
-    private (GroupPlan[] Groups, IRowStore Store) Find(string service)
+    private (ShardPlan[] Shards, IRowStore Store) Find(string service)
     {
-        var groups = checkpoints.FindGroups([service]);
-        return groups[0].Machine is IRowStore store ? (groups, store) : throw new JobRefusedException(
+        var shards = checkpoints.FindShards([service]);
+        return shards[0].Machine is IRowStore store ? (shards, store) : throw new JobRefusedException(
             JobRefusal.Invalid,
-            $"'{service}' has the machine {groups[0].Definition.Name}. Only entities and kv have rows. For other services, make a checkpoint");
+            $"'{service}' has the machine {shards[0].Definition.Name}. Only entities and kv have rows. "
+            + "For other services, make a checkpoint");
     }
 }

@@ -8,11 +8,11 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <summary>Reads the items of a group from a cut, as a checkpoint does.</summary>
 internal sealed class StateScan(CheckpointService checkpoints) : IStateScan
 {
-    public async Task<(string? Refusal, string? Obstacle)> PassAsync(GroupPlan group, IDataGate gate)
+    public async Task<(string? Refusal, string? Obstacle)> PassAsync(ShardPlan shard, IDataGate gate)
     {
         try
         {
-            var items = checkpoints.Maker.ReadGroupAsync(group).SelectMany(static part => StateCut.ReadItems(part));
+            var items = checkpoints.Maker.ReadServiceAsync(shard).SelectMany(static part => StateCut.ReadItems(part));
             return (await items.Select(item => gate.Find(ref item)).FirstOrDefaultAsync(static refusal => refusal is not null), null);
         }
         catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException)

@@ -41,6 +41,13 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         throw new NotDoneException($"group {group}: {Explain(result)}{advice}") { Code = result.Outcome?.Code };
     }
 
+    /// <summary>Whether a group is shared, and has the level for that. Before, it has no entities of other shards.</summary>
+    public async Task<bool> HasShardsAsync(GroupPlan group) =>
+        group.IsShared && (HasLevel(group.Id) || (await groups[group.Id].Leaders.CheckAsync() && HasLevel(group.Id)));
+
+    /// <summary>Whether a group is known to have the level for shards.</summary>
+    public bool HasLevel(GroupId group) => groups.FindLevel(group) >= Levels.SharesGroups;
+
     /// <summary>FS1: ends a restore or a move before it takes the last memory of a group's servers.</summary>
     /// <exception cref="NotDoneException">The group is full.</exception>
     public async Task RequireRoomAsync(GroupId group, string advice = "")
@@ -113,8 +120,10 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
             if (result.Outcome is { IsDone: false } outcome)
             {
                 var group = destinations[program.Steps[step].Group];
+                var shard = program.Steps[step].Location?.OriginalGroup ?? group;
                 throw new NotDoneException(program.Steps[step].Operation == TransferOperations.Ready && outcome.Code == TransferOperations.KeysMoved
-                    ? $"keys of group {group} were moved to another group. Move them back first: csmr move-keys {group} --into {group}"
+                    ? $"keys of group {shard} were moved to another group. Move them back first: "
+                        + $"csmr move-keys {shard} --into {group}. If its service has 'movesTo', finish that move instead"
                     : $"group {group}: {outcome.Message}");
             }
         }

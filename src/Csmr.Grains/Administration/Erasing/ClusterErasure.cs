@@ -25,6 +25,8 @@ internal sealed class ClusterErasure(
     // The longest time without progress. A snapshot that a peer has read stays for a minute.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
 
+    private static readonly TimeSpan PurgeLimit = TimeSpan.FromMinutes(30);
+
     public JobStatus Begin(TimeSpan grace) => jobs.Start(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace));
 
     /// <summary>Erases, and throws if anything is left.</summary>
@@ -37,11 +39,12 @@ internal sealed class ClusterErasure(
         GroupId[] lost = [.. status.Groups.Where(static one => one.IsLost).Select(static one => one.Id)];
         GroupId[] durable =
             [.. plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(static group => group.Id).Except(lost)];
-        var marks = await SendAsync(durable.ToDictionary(static group => group, static _ => Slot.None));
+        var marks = ReadSlots(await SendAsync(durable.ToDictionary(static group => group, static _ => Slot.None)));
         await Task.Delay(grace, clock, groups.Stopping);
         job.Begin("answers");
-        var slots = await SendAsync(marks);
-        List<string> problems = [.. durable.Except(slots.Keys).Select(static group => $"group {group} does not answer")];
+        var answers = await SendAsync(marks);
+        var slots = ReadSlots(answers);
+        List<string> problems = [.. durable.Except(slots.Keys).Select(group => Explain(group, answers.GetValueOrDefault(group)))];
         problems.AddRange(lost.Select(static group => $"group {group} is lost, and keeps its files until 'csmr reset-group {group}'"));
         problems.AddRange(await AwaitReplicasAsync(slots));
         job.Begin("files");
@@ -53,19 +56,41 @@ internal sealed class ClusterErasure(
         }
     }
 
-    /// <summary>Has groups erase their answers up to a slot. Returns the entries of those that have done so.</summary>
-    private async Task<Dictionary<GroupId, Slot>> SendAsync(Dictionary<GroupId, Slot> upTo)
+    /// <summary>Returns the entries of the groups that have erased their answers.</summary>
+    private static Dictionary<GroupId, Slot> ReadSlots(Dictionary<GroupId, Outcome?> answers) => answers
+        .Where(static one => one.Value is { IsDone: true })
+        .ToDictionary(static one => one.Key, static one => new Slot(one.Value!.Fields[0].AsLong()));
+
+    private static string Explain(GroupId group, Outcome? answer) =>
+        answer?.Code == TransferOperations.Purging ? $"group {group} {answer.Message}" : $"group {group} does not answer";
+
+    /// <summary>Has groups erase their answers up to a slot.</summary>
+    private async Task<Dictionary<GroupId, Outcome?>> SendAsync(Dictionary<GroupId, Slot> upTo) =>
+        (await Task.WhenAll(upTo.Select(async one => (one.Key, await SendAsync(one.Key, one.Value))))).ToDictionary();
+
+    /// <summary>Returns the answer to the last step.</summary>
+    private async Task<Outcome?> SendAsync(GroupId group, Slot upTo)
     {
-        var answers = await Task.WhenAll(upTo.Select(async one => (Group: one.Key, Answer: await SendAsync(one.Key, one.Value))));
-        return answers.Where(static one => one.Answer is { IsDone: true })
-            .ToDictionary(static one => one.Group, static one => new Slot(one.Answer!.Fields[0].AsLong()));
+        var first = TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number));
+        var answer = await SendAsync(group, first);
+        for (var deadline = Deadline.After(PurgeLimit, clock); answer?.Code == TransferOperations.Purging && !deadline.IsOver;)
+        {
+            await Task.Delay(Pause, clock, groups.Stopping);
+            answer = await SendAsync(group, first);
+        }
+
+        while (answer is { IsDone: true, Fields: [_, var next] })
+        {
+            answer = await SendAsync(group, TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number), next));
+        }
+
+        return answer;
     }
 
     // It may be executed twice, so a try whose outcome is unknown is followed by a new one.
-    private async Task<Outcome?> SendAsync(GroupId group, Slot upTo)
+    private async Task<Outcome?> SendAsync(GroupId group, byte[] erase)
     {
         var deadline = Deadline.After(CallLimit, clock);
-        var erase = TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number));
         while (true)
         {
             var result = await groups.SendOnceAsync(group, new GatewaySession().Begin(default).ToCommand(0, erase), Retention, CallLimit);
@@ -100,9 +125,26 @@ internal sealed class ClusterErasure(
 
     private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, long> slots, GroupId[] lost)
     {
-        var (answers, silent) = await silos.AskAllAsync((IErasureGrain grain) => grain.EraseAsync(slots, segment: 0));
-        var left = await Task.WhenAll(answers.Select(one => AwaitServerAsync(one.Silo, slots, one.Answer, lost)));
-        return silent.Select(static silo => $"server {silo} does not answer").Concat(left.OfType<string>());
+        var left = await Task.WhenAll(silos.List().Select(silo => EraseAtServerAsync(silo, slots, lost)));
+        return left.OfType<string>();
+    }
+
+    /// <summary>Returns null, or why the server may still have old data.</summary>
+    private async Task<string?> EraseAtServerAsync(string silo, Dictionary<string, long> slots, GroupId[] lost)
+    {
+        ErasureState state;
+        try
+        {
+            state = await silos.Get<IErasureGrain>(silo).EraseAsync(slots, segment: 0);
+        }
+        catch (Exception cause) when (silo != silos.Self)
+        {
+            return ClusterSilos.IsSilence(cause)
+                ? $"server {silo} does not answer ({cause.GetType().Name})"
+                : $"server {silo} has failed: {cause.Message}";
+        }
+
+        return await AwaitServerAsync(silo, slots, state, lost);
     }
 
     /// <summary>Returns null, or what the server still has when it makes no more progress.</summary>

@@ -15,11 +15,11 @@ internal sealed class EntityDeletion(CheckpointService checkpoints, CallRunner c
 
     public async Task<InvocationReply> DeleteAsync(string service, string key, InvocationRequest request, string? caller)
     {
-        var groups = checkpoints.FindGroups([service]);
-        if (groups[0].Machine is not IEntityStoreType { Delete: var delete })
+        var shards = checkpoints.FindShards([service]);
+        if (shards[0].Machine is not IEntityStoreType { Delete: var delete })
         {
             throw new JobRefusedException(
-                JobRefusal.Invalid, $"'{service}' has no entities. Use the operations of its machine {groups[0].Definition.Name}");
+                JobRefusal.Invalid, $"'{service}' has no entities. Use the operations of its machine {shards[0].Definition.Name}");
         }
 
         var bytesMax = delete.Parameters[0].BytesMax;
@@ -28,8 +28,8 @@ internal sealed class EntityDeletion(CheckpointService checkpoints, CallRunner c
             throw new JobRefusedException(JobRefusal.Invalid, $"'key' must be a text of 1 to {bytesMax} bytes");
         }
 
-        var group = groups[groups[0].Function?.FindPartition(key) ?? 0];
-        var call = MessagePlans.Single(group.Id, delete, Value.Of(key)) with { Name = Name, Service = Name };
+        var shard = shards[shards[0].Function?.FindPartition(key) ?? 0];
+        var call = MessagePlans.Single(shard.Id, delete, Value.Of(key)) with { Name = Name, Service = Name };
         return await calls.InvokeAsync(call, request, caller);
     }
 }

@@ -66,6 +66,8 @@ internal sealed class KeeperClient(IKeeperGrain keeper) : ICheckpointGrain, IBac
     public Task<SeenWorker[]> ListWorkersAsync(string group, string queue) =>
         AskManyAsync<SeenWorker>(new(KeeperSubject.QueueWorkers, group, Key: queue));
 
+    public Task<bool> KeepProjectionAsync(string name) => Task.FromResult(false);
+
     private async Task<CheckpointList> ListCheckpointsAsync(string? id)
     {
         var answer = await AskAsync(new(KeeperSubject.Checkpoints, id));

@@ -15,7 +15,14 @@ namespace Csmr.Grains.Administration.Removing;
 /// <param name="LastDrop">The largest number of a drop.</param>
 /// <param name="AwaitsUpgrade">Whether an older program must still be able to open its data.</param>
 [Alias("csmr.ServerGroups")]
-internal sealed record ServerGroups(string[] Planned, string[] Stored, string[] Known, long LastDrop, bool AwaitsUpgrade);
+internal sealed record ServerGroups(string[] Planned, string[] Stored, string[] Known, long LastDrop, bool AwaitsUpgrade)
+{
+    /// <summary>The shards of its manifest.</summary>
+    public string[]? Shards { get; init; }
+
+    /// <inheritdoc cref="Hosting.IRemovedGroups.ListShared"/>
+    public Dictionary<string, string[]>? SharedIn { get; init; }
+}
 
 /// <summary>One server's part in listing and dropping removed services.</summary>
 [Alias("csmr.IRemovalGrain"), GrainInterfaceType("csmr.IRemovalGrain")]
@@ -28,6 +35,11 @@ internal interface IRemovalGrain : IAddressable
     /// <returns>Null, or why it has not.</returns>
     [Alias("Drop"), ResponseTimeout("00:02:00")]
     Task<string?> DropAsync(string[] groups, long number);
+
+    /// <summary>Forgets the properties of a service that its shared groups have dropped.</summary>
+    /// <returns>Null, or why it has not.</returns>
+    [Alias("ForgetShards"), ResponseTimeout("00:00:10")]
+    Task<string?> ForgetShardsAsync(string service);
 }
 
 /// <summary>See <see cref="IRemovalGrain"/>.</summary>
@@ -41,23 +53,32 @@ internal sealed class RemovalGrain(Plan plan, ISiloLevel level, LocalReplicas? l
         GetNames(local?.Removed?.ListStored() ?? []),
         GetNames(local?.Removed?.ListKnown() ?? []),
         local?.Removed?.Drops.Values.DefaultIfEmpty().Max() ?? 0,
-        AwaitsUpgrade: local is not null && level.Current.Level < Levels.DropsServices));
+        AwaitsUpgrade: local is not null && level.Current.Level < Levels.DropsServices)
+    {
+        Shards = GetNames(plan.Shards.Select(static shard => shard.Id)),
+        SharedIn = local?.Removed?.ListShared(),
+    });
 
-    public Task<string?> DropAsync(string[] groups, long number) => LongWork.RunAsync(() => Drop(groups, number));
+    public Task<string?> ForgetShardsAsync(string service) => LongWork.RunAsync(() => Try(
+        isPlanned: plan.ListShards(service).Length > 0, () => local?.Removed?.ForgetShards(service)));
+
+    public Task<string?> DropAsync(string[] groups, long number) => LongWork.RunAsync(() => Try(
+        isPlanned: plan.Groups.Any(group => groups.Contains(group.Id.Name)),
+        () => Array.ForEach(groups, group => local?.Removed?.Drop(new GroupId(group), number))));
 
     private static string[] GetNames(IEnumerable<GroupId> groups) => [.. groups.Select(static group => group.Name)];
 
-    private string? Drop(string[] groups, long number)
+    private static string? Try(bool isPlanned, Action drop)
     {
         // The server may have restarted since it was asked.
-        if (plan.Groups.Any(group => groups.Contains(group.Id.Name)))
+        if (isPlanned)
         {
             return "its manifest has the service again";
         }
 
         try
         {
-            Array.ForEach(groups, group => local?.Removed?.Drop(new GroupId(group), number));
+            drop();
             return null;
         }
         catch (Exception cause)

@@ -50,7 +50,11 @@ internal sealed partial class GroupResetter(
     {
         var answers = await AskNodesAsync();
         ResetGuard.CheckCluster(answers, lost: []);
-        var reset = new GroupReset(gone, [.. answers.Select(static answer => answer.Group.Id)]) { IsFinal = true };
+        var reset = new GroupReset(gone, [.. answers.Select(static answer => answer.Group.Id)])
+        {
+            IsFinal = true,
+            BeginsIn = (shard, group) => BeginsIn(shard, group, gone),
+        };
         await AnswerAsync(reset, reset.Look(lastNumber, serving: []));
         if (reset.FindMovedKeys() is { } moved)
         {
@@ -111,6 +115,17 @@ internal sealed partial class GroupResetter(
         }
     }
 
+    private bool BeginsIn(GroupId shard, GroupId group, IReadOnlyList<GroupId> gone)
+    {
+        if (plan.Shard(shard) is { } planned)
+        {
+            return planned.Group == group || (shard == group && plan.Group(group) is { IsRetired: true });
+        }
+
+        // The plan lacks a removed service. Its shard 'tellers.2' may be in the shared group 'bank.2'.
+        return gone.Contains(shard) ? shard == group : shard.Name[shard.Service.Length..] == group.Name[group.Service.Length..];
+    }
+
     /// <summary>Checks the cluster, and looks at the open calls. Only the level may change by that.</summary>
     private async Task<GroupReset> PrepareAsync(IReadOnlyList<GroupId> lost)
     {
@@ -122,7 +137,10 @@ internal sealed partial class GroupResetter(
             throw new JobRefusedException(JobRefusal.Conflict, $"a reset needs all servers, and {obstacle}");
         }
 
-        var reset = new GroupReset(lost, [.. answers.Select(static answer => answer.Group.Id).Except(lost)]);
+        var reset = new GroupReset(lost, [.. answers.Select(static answer => answer.Group.Id).Except(lost)])
+        {
+            BeginsIn = (shard, group) => BeginsIn(shard, group, lost),
+        };
         var lastNumber = answers.SelectMany(static answer => answer.Asked).Max(static asked => asked.Status!.LastReset);
         await AnswerAsync(reset, reset.Look(lastNumber, serving));
         serving.ForEach(group => ResetGuard.RequireLost(group, reset.HasForgotten(group)));

@@ -165,7 +165,7 @@ internal sealed class ClusterUpgrade(
         var missing = cluster.Groups.SelectMany(static group => group.Replicas.Select(static replica => replica.Node)).Distinct(StringComparer.Ordinal).Where(node => !running.Contains(node)).Order(StringComparer.Ordinal);
         UpgradedGroup[] groups =
         [
-            .. cluster.Groups.Select(group => (group.Id, Status: FindBestInformed(group), plan.Group(group.Id)!.Machine.Definition))
+            .. cluster.Groups.Select(group => (group.Id, Status: FindBestInformed(group), plan.Group(group.Id)!.Definition))
                 .Select(group => new UpgradedGroup(
                     group.Id,
                     Math.Max(group.Status?.Level ?? 0, Levels.First),

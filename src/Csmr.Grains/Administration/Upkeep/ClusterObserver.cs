@@ -24,6 +24,7 @@ internal sealed class ClusterObserver : IDisposable
     private readonly BalanceSettings _settings;
     private readonly SilenceHistory _silence;
     private readonly KeySurveys _keys;
+    private readonly PartedKeyWatch _parted;
     private readonly LoadHistory _loads = new();
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<GroupId, GroupView> _groups = [];
@@ -39,6 +40,7 @@ internal sealed class ClusterObserver : IDisposable
         (_period, _settings) = (options.Value.Period, plan.Balance ?? BalanceSettings.For(plan));
         _silence = new SilenceHistory(_settings.DeadAfter + _period);
         _keys = new KeySurveys(grains, _period * PeriodsPerSurvey, clock);
+        _parted = new PartedKeyWatch(grains);
     }
 
     private TimeSpan Now => _clock.GetElapsedTime(0);
@@ -58,6 +60,7 @@ internal sealed class ClusterObserver : IDisposable
             {
                 _loads.Forget(group);
                 _keys.Forget(group);
+                _parted.Forget(group);
             }
 
             if (_nextLook.IsOver)
@@ -106,6 +109,7 @@ internal sealed class ClusterObserver : IDisposable
 
         if (_plan.Balance is not null)
         {
+            await _parted.LookAsync(_groups.Values);
             await _keys.RenewAsync(MakeView(), group => FindTotals(group)?.Bytes ?? 0);
         }
 
@@ -171,8 +175,8 @@ internal sealed class ClusterObserver : IDisposable
             _settings.Drain.Contains(node) || _drained.Contains(node)));
         var layouts = _reports.GroupBy(static silo => silo.Value.Layout, static silo => silo.Key).Select(static silos => silos.Min())
             .ToArray();
-        var view = new BalanceView(
-            _settings, [.. nodes], [.. _plan.Groups.Select(group => _groups[group.Id] with { Keys = _keys.Find(group.Id) })])
+        var groups = _plan.Groups.Select(group => _groups[group.Id] with { Keys = _keys.Find(group.Id), Parted = _parted.Find(group.Id) });
+        var view = new BalanceView(_settings, [.. nodes], [.. groups])
         {
             Disagreement = layouts.Length > 1 ? $"{layouts[0]} and {layouts[1]} run different manifests or builds" : null,
         };

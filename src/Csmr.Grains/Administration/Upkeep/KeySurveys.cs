@@ -26,12 +26,12 @@ internal sealed class KeySurveys(IGrainFactory grains, TimeSpan pause, TimeProvi
     /// <param name="bytesOf">The bytes of all calls that the group's leader has counted.</param>
     public async Task RenewAsync(BalanceView view, Func<GroupView, long> bytesOf)
     {
-        var services = view.Groups.Where(static group => group.Plan.IsSpare).Select(static group => group.Plan.Service).ToHashSet();
+        var services = view.Groups.Where(static group => group.Plan.IsSpare).Select(static group => group.Plan.Family).ToHashSet();
 
         // Their spare groups may have room again, after calls or after moves, which are no calls.
         var crowded = view.Groups.Where(group => view.Settings.SplitBytes > 0 && Find(group.Id)?.Bytes > view.Settings.SplitBytes)
-            .Select(static group => group.Plan.Service).ToHashSet();
-        var due = view.Groups.Where(group => group.Leader is not null && services.Contains(group.Plan.Service) && IsDue(group))
+            .Select(static group => group.Plan.Family).ToHashSet();
+        var due = view.Groups.Where(group => group.Leader is not null && services.Contains(group.Plan.Family) && IsDue(group))
             .OrderBy(group => _surveys.GetValueOrDefault(group.Id)?.At);
         var end = Deadline.After(RoundLimit, clock);
         foreach (var group in due.TakeWhile(_ => !end.IsOver))
@@ -54,7 +54,7 @@ internal sealed class KeySurveys(IGrainFactory grains, TimeSpan pause, TimeProvi
             var mayBeLarge = view.Settings.SplitBytes > 0 && last.Keys.Bytes + more > view.Settings.SplitBytes;
             var ownPause = ScanTimes.FindPause(pause, last.Keys.Bytes);
             var isOld = age >= PausesPerRoutine * ownPause;
-            var isNeeded = group.Plan.IsSpare && crowded.Contains(group.Plan.Service);
+            var isNeeded = group.Plan.IsSpare && crowded.Contains(group.Plan.Family);
             return age >= ownPause && (group.Leader != last.Leader || more < 0 || (isNeeded && isOld)
                 || (more > 0 && (mayBeLarge || group.HotFor is not null || isOld || isNeeded)));
         }

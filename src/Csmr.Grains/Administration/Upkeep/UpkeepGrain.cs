@@ -126,9 +126,15 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
     public async Task<KeyReport?> SurveyAsync(string group)
     {
         var id = new GroupId(group);
-        var views = Storage.GetStore(plan.Groups.First(one => one.Id == id)).Views;
+        var planned = plan.Groups.First(one => one.Id == id);
+        var views = Storage.GetStore(planned).Views;
         using var scope = views.Enter(KeyScans.Holder);
-        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Storage.Silo, id)).SurveyKeysAsync()).Survey;
+        var captured = await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Storage.Silo, id)).SurveyKeysAsync();
+        var survey = captured.Survey with
+        {
+            FindFirstGroup = shard => plan.Shard(shard) is { MovesTo: null } staying ? staying.Group : null,
+            Separator = planned.Separator,
+        };
         return await Storage.Scans.HalveBytesAsync(id, survey, views) is var (bytes, half)
             ? new KeyReport(bytes, survey.HasReceivedKeys, Pack(half), Pack(survey.HalveCalls()))
             : null;

@@ -55,7 +55,7 @@ internal static class UpkeepMeter
     public static void Forget(string silo) => Looks.TryRemove(silo, out _);
 
     private static IEnumerable<Measurement<int>> CountEmptySpares(BalanceView view) => view.Groups.Where(static group => group.Plan.IsSpare)
-        .GroupBy(static spare => spare.Plan.Service)
+        .GroupBy(static spare => spare.Plan.Family)
         .Select(static spares =>
             new Measurement<int>(spares.Count(static one => one.Keys is not { HasReceived: true }), Tag("service", spares.Key)));
 

@@ -12,6 +12,12 @@ public interface IRemovedGroups
     /// <summary>Lists those of which it knows anything, also that they were dropped.</summary>
     GroupId[] ListKnown();
 
+    /// <summary>Lists the services that have left groups of its manifest, each with these groups.</summary>
+    Dictionary<string, string[]> ListShared();
+
+    /// <summary>Forgets the properties of such a service. The next one of its name may have others.</summary>
+    void ForgetShards(string service);
+
     /// <summary>J5: carries their records out of the journal's segments.</summary>
     void Park();
 

@@ -34,6 +34,9 @@ public sealed record ReplicaPorts(Plan Plan, Func<GroupPlan, IJournal> JournalOf
     /// <summary>The groups that have left the manifest, after the journals are open; null if the host keeps none.</summary>
     public Func<IRemovedGroups?>? Removed { get; init; }
 
+    /// <summary>The moves of services, after the journals are open; null if the host keeps none.</summary>
+    public Func<IServiceMoves?>? Moves { get; init; }
+
     /// <summary>Whether this process runs all nodes. A node that does not answer is starting then, and has this build.</summary>
     public bool HasAllNodes { get; init; }
 
@@ -105,7 +108,7 @@ public sealed class ReplicaOptions
     /// <summary>The budget for what the services of this server hold, in percent of .NET's limit; 0 for none.</summary>
     public int MemoryFullPercent { get; set; } = 35;
 
-    /// <summary>When a replica of <c>kv</c>, entities or <c>log</c> moves its state to disk.</summary>
+    /// <summary>When a replica of <c>kv</c>, entities, <c>log</c> or workflows moves its state to disk.</summary>
     public StateOnDisk StateOnDisk { get; set; }
 
     /// <summary>

@@ -7,6 +7,7 @@ namespace Csmr.Grains.Moves;
 public interface IKeyMoves
 {
     /// <summary>Begins to move a range of keys. Some keys go at a time, each at one moment. So the job may end at any time, and a new one goes on.</summary>
+    /// <remarks>It moves the range in each shard of the group, and widens it to whole partition keys.</remarks>
     /// <param name="home">The group that the composition leads the keys to. They may be in another group now.</param>
     /// <param name="from">The first key; null for the first of all.</param>
     /// <param name="to">The end, which is not in the range; null for an open one.</param>

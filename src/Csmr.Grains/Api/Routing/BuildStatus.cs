@@ -33,4 +33,8 @@ public sealed record BuildStatus([property: Id(0)] string Running, [property: Id
     /// <summary>At a leader: whether the switch will migrate entities, and so waits for the other groups of its process.</summary>
     [Id(8)]
     internal bool GoesLast { get; init; }
+
+    /// <summary>Puts the name of a service in front of an operation or a signature, unless its group has that name too.</summary>
+    internal static string Qualify(GroupId group, GroupId shard, string operation) =>
+        shard.Service.SequenceEqual(group.Service) ? operation : $"{shard.Service}.{operation}";
 }

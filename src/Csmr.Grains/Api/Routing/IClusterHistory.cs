@@ -71,6 +71,9 @@ public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnl
 
     /// <summary>The projections that have reported to it.</summary>
     public IReadOnlyList<ProjectionStatus> Projections { get; init; } = [];
+
+    /// <summary>The projections of which it has only the name.</summary>
+    public IReadOnlyList<string> ProjectionNames { get; init; } = [];
 }
 
 /// <summary>The number of a group's dead messages, and the age of its oldest waiting one, at a time of the group.</summary>

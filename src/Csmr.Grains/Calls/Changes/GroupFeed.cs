@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Changes;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Changes;
 
@@ -147,7 +148,12 @@ internal sealed class GroupFeed(GroupId group, int feeds, GroupClient groups, Ti
             _history.AddPage(page);
             foreach (var (position, change) in page.Changes)
             {
-                if (MoveMark.Read(change) is { } move)
+                if (change.Kind == ChangeKind.Restored)
+                {
+                    // One shard of the group was restored. No client may skip that.
+                    Wake(new MoveMark(From: "", To: null, Other: "", Slot: 0), before);
+                }
+                else if (MoveMark.Read(change) is { } move)
                 {
                     Wake(move, before);
                 }

@@ -7,7 +7,8 @@ namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>
 /// The projections that have reported to this gateway. The lag of one grows by this gateway's clock while it is silent, so a program that
-/// has ended is noticed too. A server with a disk remembers the lags over a restart. Thread-safe.
+/// has ended is noticed too. A server with a disk remembers the lags over a restart. After a day of silence it keeps only the name, because
+/// the table may still have values that an erasure must name. Thread-safe.
 /// </summary>
 internal sealed class KnownProjections
 {
@@ -61,9 +62,8 @@ internal sealed class KnownProjections
         All.TryAdd(this, null);
         lock (_lock)
         {
-            DropSilent();
-            var known = _heard.TryGetValue(report.Name, out var heard) ? Describe(heard) : null;
-            if (known is null ? _heard.Count >= CountMax : IsOutdated(report, known))
+            var known = _heard.TryGetValue(report.Name, out var heard) && IsAlive(heard) ? Describe(heard) : null;
+            if (known is null ? !TryMakeRoom(report.Name) : IsOutdated(report, known))
             {
                 return;
             }
@@ -83,8 +83,30 @@ internal sealed class KnownProjections
     {
         lock (_lock)
         {
-            DropSilent();
-            return [.. _heard.Values.Select(Describe)];
+            return [.. _heard.Values.Where(IsAlive).Select(Describe)];
+        }
+    }
+
+    /// <summary>Keeps the name of a projection that reports to another gateway.</summary>
+    public void KeepName(string name)
+    {
+        lock (_lock)
+        {
+            if (!_heard.ContainsKey(name) && TryMakeRoom(name))
+            {
+                var report = new ProjectionReport(name, LagMs: null, FailedRows: 0, Problem: null);
+                _heard[name] = new Heard(report, LagMs: 0, IsLagAtLeast: true, _clock.GetTimestamp(), AgeAtStart: 2 * Life);
+                _file?.Write(_heard.Values.Select(ToStored));
+            }
+        }
+    }
+
+    /// <summary>Lists the projections of which it has only the name.</summary>
+    public string[] ListNames()
+    {
+        lock (_lock)
+        {
+            return [.. _heard.Where(one => !IsAlive(one.Value)).Select(static one => one.Key)];
         }
     }
 
@@ -101,12 +123,17 @@ internal sealed class KnownProjections
 
     private TimeSpan GetAge(Heard heard) => _clock.GetElapsedTime(heard.At) + (heard.AgeAtStart ?? TimeSpan.Zero);
 
-    private void DropSilent()
+    private bool IsAlive(Heard heard) => GetAge(heard) <= Life;
+
+    private bool TryMakeRoom(string name)
     {
-        foreach (var (name, _) in _heard.Where(one => GetAge(one.Value) > Life).ToArray())
+        if (_heard.Count < CountMax || _heard.ContainsKey(name))
         {
-            _heard.Remove(name);
+            return true;
         }
+
+        var oldest = _heard.MaxBy(one => GetAge(one.Value));
+        return !IsAlive(oldest.Value) && _heard.Remove(oldest.Key);
     }
 
     private ProjectionStatus Describe(Heard heard)

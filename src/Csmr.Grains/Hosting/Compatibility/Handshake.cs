@@ -23,6 +23,7 @@ internal sealed partial class Handshake(
     ILocalSiloDetails self,
     IClusterMembershipService membership,
     SiloMap silos,
+    AssumedGroups assumed,
     SiloConnections connections,
     IGrainFactory grains,
     IOptions<GatewayOptions> options,
@@ -33,6 +34,8 @@ internal sealed partial class Handshake(
     LocalReplicas? local = null) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan QuietWait = TimeSpan.FromSeconds(2);
 
     // From then on, this silo takes calls.
     private volatile bool _isJoined;
@@ -42,6 +45,7 @@ internal sealed partial class Handshake(
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         var asked = Others().Select(AskAsync).ToArray();
+        Array.ForEach(assumed.ListAwaited(), node => _ = CompareGroupsAsync(node));
 
         // V12: data below the floor stay as they are, until no silent silo can be an older program that refuses this one.
         var patience = level is { IsNew: false, Current.Level: < Levels.Floor } ? Timeout.InfiniteTimeSpan : options.Value.HandshakeTimeout;
@@ -57,6 +61,47 @@ internal sealed partial class Handshake(
             {
                 throw new IncompatibleSiloException($"Server {self.Name} cannot join the cluster: {reason}.");
             }
+        }
+
+        await AwaitGroupsAsync(cancellationToken);
+        _ = WatchAsync(ExplainOtherGroupsAsync());
+    }
+
+    // SH3: a silo without data must not form a group for classes whose data are on a node that has not started yet.
+    private async Task AwaitGroupsAsync(CancellationToken cancellationToken)
+    {
+        var decided = Task.WhenAny(assumed.Usable, assumed.Found);
+        await ((Task)decided).WaitAsync(QuietWait, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!decided.IsCompleted && !cancellationToken.IsCancellationRequested)
+        {
+            LogAwaitsGroups(self.Name, string.Join(", ", assumed.ListAwaited()));
+        }
+
+        await decided.WaitAsync(cancellationToken);
+        if (assumed.Found.IsCompleted)
+        {
+            var found = await assumed.Found;
+            throw new IncompatibleSiloException($"Server {self.Name} cannot join the cluster: {Explain(found)}.") { Groups = found.Groups };
+        }
+    }
+
+    private async Task<string?> ExplainOtherGroupsAsync() => Explain(await assumed.Found);
+
+    private static string Explain(FoundGroups found) =>
+        $"server {found.Silo} has the classes in other groups. Start this server again, and it takes those";
+
+    // A node that joins later makes the other comparisons itself.
+    private async Task CompareGroupsAsync(string node)
+    {
+        while (!lifetime.ApplicationStopping.IsCancellationRequested && assumed.ListAwaited().Contains(node))
+        {
+            var changed = silos.Changed;
+            if (silos.Find(node) is not null && await AgreedLevels.HelloAsync(grains, node, AnswerLimit, clock) is { } hello)
+            {
+                assumed.Compare(hello, node);
+            }
+
+            await changed.WaitAsync(AttemptPause, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -86,7 +131,20 @@ internal sealed partial class Handshake(
             {
                 var hello = await silo.HelloAsync();
                 local?.NoteResetsAndDrops(hello);
-                var reason = SiloHello.Create(plan, version, level).FindConflict(hello, name);
+                var yielding = assumed.Compare(hello, name);
+                if (yielding == Yielding.ThisSilo)
+                {
+                    return null;
+                }
+
+                if (yielding == Yielding.OtherSilo)
+                {
+                    // It asks this silo too, and then leaves.
+                    await Task.Delay(AttemptPause, clock);
+                    continue;
+                }
+
+                var reason = SiloHello.Create(plan, version, level, local?.Moves).FindConflict(hello, name);
                 if (reason is null)
                 {
                     FollowLevel(hello, name);
@@ -125,6 +183,12 @@ internal sealed partial class Handshake(
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "Server {Name} cannot stay in the cluster and stops: {Reason}")]
     private partial void LogIncompatible(string name, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Server {Name} has no manifest and no data, so it waits for {Nodes} to learn the groups of its classes. "
+            + "A new cluster needs all nodes, and another one needs one node with data")]
+    private partial void LogAwaitsGroups(string name, string nodes);
 }
 
 /// <summary>This silo cannot work with another one in the cluster.</summary>
@@ -136,4 +200,7 @@ public sealed class IncompatibleSiloException : Exception
         : base(message)
     {
     }
+
+    /// <summary>The groups that the cluster has for the classes of a program without a manifest; null for another difference.</summary>
+    public IReadOnlyDictionary<string, string>? Groups { get; init; }
 }

@@ -32,7 +32,8 @@ internal sealed partial class SiloGrain(
     public Task<SiloHello> HelloAsync()
     {
         var disk = services.GetService<ReplicaPorts>()?.Disk?.Invoke();
-        return Task.FromResult(SiloHello.Create(plan, version, level) with
+        var hello = services.GetRequiredService<AssumedGroups>().AddTo(Describe());
+        return Task.FromResult(hello with
         {
             FinishesInSeconds = services.GetService<UpgradeCountdown>()?.SecondsLeft,
             HasNoData = services.GetService<IOptions<NameCheckOptions>>()?.Value.HasEmptyDisk == true && services.GetService<LocalReplicas>() is { HasJoinedGroup: false },
@@ -57,6 +58,21 @@ internal sealed partial class SiloGrain(
             LogAgreed(logger, self.Name, level.Current.Level);
         }
     }
+
+    /// <inheritdoc/>
+    public async Task<bool> NoteMoveAsync(string shard, string destination, MoveStage stage)
+    {
+        var isExpected = MoveConflicts.Expects(Describe(), shard, destination);
+        if (isExpected && stage != MoveStage.Planned && services.GetService<LocalReplicas>()?.Moves is { } moves)
+        {
+            long? arrivedAtMs = stage == MoveStage.Arrived ? TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() : null;
+            await Task.Run(() => moves.Keep(ShardPlan.GetService(shard), new ServiceMove(destination, arrivedAtMs)));
+        }
+
+        return isExpected;
+    }
+
+    private SiloHello Describe() => SiloHello.Create(plan, version, level, services.GetService<LocalReplicas>()?.Moves);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Silo} has agreed to level {Level}: an older version cannot use its data any more")]
     private static partial void LogAgreed(ILogger logger, string silo, int level);

@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Machines;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas.Builds;
 
@@ -9,22 +10,50 @@ namespace Csmr.Grains.Replicas.Builds;
 /// </summary>
 internal sealed class BuildFit(GroupPlan group, IStateScan scan)
 {
-    private (string From, BuildMisfit? Misfit)? _compared;
+    private readonly Dictionary<(string From, string Service), BuildMisfit?> _compared = [];
 
-    /// <summary>Returns the misfit, or why the states cannot be read now. Both are null if the data fit.</summary>
-    /// <param name="from">The id of the group's build.</param>
-    /// <param name="running">The machine in that build.</param>
-    public async Task<(BuildMisfit? Misfit, string? Obstacle)> FindAsync(string from, IStateMachineType running)
+    /// <summary>Finds the machine that a build has for a shard; null if it lacks the service.</summary>
+    public static IStateMachineType? FindType(MachineBuild build, ShardPlan shard) =>
+        build.ListShards(shard.Group).FirstOrDefault(code => code.Shard.Service.SequenceEqual(shard.Service))?.Type;
+
+    /// <summary>Returns the misfit of each service that has one, or why the states cannot be read now.</summary>
+    /// <param name="running">The group's build.</param>
+    public async Task<(Dictionary<string, BuildMisfit> Misfits, string? Obstacle)> FindAsync(MachineBuild running)
     {
-        if (group.Machine is not IComparedBuild next || _compared?.From == from)
+        var misfits = new Dictionary<string, BuildMisfit>();
+        foreach (var shard in group.Shards)
         {
-            return (_compared?.Misfit, null);
+            if (!_compared.TryGetValue((running.Id, shard.Service), out var misfit))
+            {
+                (misfit, var obstacle) = await CompareAsync(shard, FindType(running, shard));
+                if (obstacle is not null)
+                {
+                    return ([], obstacle);
+                }
+
+                _compared[(running.Id, shard.Service)] = misfit;
+            }
+
+            if (misfit is not null)
+            {
+                misfits[shard.Service] = misfit;
+            }
         }
 
-        var gate = await Task.Run(() => next.OpenGate(running, group.IsCalledByWorkflows));
-        var (refusal, obstacle) = gate is { Misfit: null, NeedsItems: true } ? await Task.Run(() => scan.PassAsync(group, gate)) : default;
-        var misfit = refusal is null ? gate.Misfit : new BuildMisfit(refusal);
-        _compared = obstacle is null ? (from, misfit) : null;
-        return (misfit, obstacle);
+        return (misfits, null);
+    }
+
+    // A service that the running build lacks may have entities from an earlier one. They are compared like those of a checkpoint.
+    private async Task<(BuildMisfit? Misfit, string? Obstacle)> CompareAsync(ShardPlan shard, IStateMachineType? running)
+    {
+        if (shard.Machine is not IComparedBuild next)
+        {
+            return default;
+        }
+
+        var gate = await Task.Run(() => next.OpenGate(running, shard.IsCalledByWorkflows));
+        var needsItems = gate.Misfit is null && (gate.NeedsItems || running is null);
+        var (refusal, obstacle) = needsItems ? await Task.Run(() => scan.PassAsync(shard, gate)) : default;
+        return (refusal is null ? gate.Misfit : new BuildMisfit(refusal), obstacle);
     }
 }

@@ -81,9 +81,7 @@ internal sealed class BuildSwitcher(
         IsRefused = IsWanted && _wasRefused,
         Migration = execution.Migration,
         GoesLast = _order.GoesLast,
-        Signatures = execution.Build is ({ } code, true)
-            ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
-            : [],
+        Signatures = execution.Build is ({ } code, true) ? [.. code.ListShards(group.Id).SelectMany(ListSignatures)] : [],
     };
 
     public void Tick()
@@ -119,7 +117,7 @@ internal sealed class BuildSwitcher(
 
     private async Task SwitchAsync(string from, string to)
     {
-        var (misfit, obstacle) = await CompareAsync(from);
+        var (misfits, obstacle) = await CompareAsync(from);
         if (obstacle is not null)
         {
             _delay = obstacle;
@@ -127,19 +125,19 @@ internal sealed class BuildSwitcher(
         }
 
         // With all nodes in one process, the group that has the data ends the start.
-        if (misfit is { IsOfOtherGroups: true } && !local.HasAllNodes)
+        if (misfits.Values.FirstOrDefault(static one => one.IsOfOtherGroups) is { } misfit && !local.HasAllNodes)
         {
             Refuse(from, to, misfit.Text);
             return;
         }
 
-        if (execution.Build is ({ } code, true) && !await _order.HasTurnAsync(code.Type, fits: misfit is null))
+        if (execution.Build is ({ } code, true) && !await _order.HasTurnAsync(code, fits: misfits.Count == 0))
         {
             return;
         }
 
         var identity = _session.Begin(default);
-        var command = identity.ToCommand(0, BuildSwitch.Pack(from, to, misfit?.Text));
+        var command = identity.ToCommand(0, Pack(from, to, misfits));
         var result = await groups.SendOnceAsync(group.Id, command, Retention, SwitchLimit);
         _session.End(identity.Sequence);
         _delay = result.Reason == NotExecutedReason.Blocked ? $"an atomic call waits for group {result.WaitsFor}" : null;
@@ -155,8 +153,31 @@ internal sealed class BuildSwitcher(
     }
 
     // G7. The way back stays open, although a type that has become wider becomes narrower on it.
-    private async Task<(BuildMisfit? Misfit, string? Obstacle)> CompareAsync(string from) =>
-        execution.Build is ({ } code, true) && code.Id == from && !builds.IsWayBack ? await Fit.FindAsync(from, code.Type) : default;
+    private async Task<(Dictionary<string, BuildMisfit> Misfits, string? Obstacle)> CompareAsync(string from) =>
+        execution.Build is ({ } code, true) && code.Id == from && !builds.IsWayBack ? await Fit.FindAsync(code) : ([], null);
+
+    private byte[] Pack(string from, string to, Dictionary<string, BuildMisfit> misfits)
+    {
+        var running = execution.Build is ({ } code, true) ? code : null;
+        if (!group.IsShared && running is not { Shards.Count: > 0 })
+        {
+            return BuildSwitch.Pack(from, to, misfits.Values.FirstOrDefault()?.Text);
+        }
+
+        var leaving = (running?.ListShards(group.Id) ?? [])
+            .Where(one => !group.Shards.Any(shard => one.Shard.Service.SequenceEqual(shard.Service)));
+        ServiceSwitch[] services =
+        [
+            .. misfits.Select(static one => new ServiceSwitch(one.Key, one.Value.Text)),
+            .. leaving.Select(static one =>
+                new ServiceSwitch(one.Shard.Service.ToString(), Misfit: null, ((IEntityStoreType)one.Type).Description)),
+        ];
+        return BuildSwitch.Pack(from, to, services);
+    }
+
+    private IEnumerable<string> ListSignatures(ShardCode code) => code.Type.Definition.Operations
+        .Select(static operation => operation.Signature).OfType<string>()
+        .Select(signature => BuildStatus.Qualify(group.Id, code.Shard, signature));
 
     private void Refuse(string from, string to, string reason)
     {

@@ -2,6 +2,7 @@ using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Machines;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas.Builds;
 
@@ -25,16 +26,16 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
         : null;
 
     /// <summary>Whether the group may leave its build now. One whose data do not fit need not wait for its refusal.</summary>
-    public async Task<bool> HasTurnAsync(IStateMachineType earlier, bool fits)
+    public async Task<bool> HasTurnAsync(MachineBuild earlier, bool fits)
     {
-        if (!local.HasAllNodes || group.Machine is not IComparedBuild next)
+        if (!local.HasAllNodes || !group.Definition.IsEntity)
         {
             return true;
         }
 
         if (_usualEnd is null)
         {
-            GoesLast = fits && await Task.Run(() => next.MigratesFrom(earlier, group.IsCalledByWorkflows));
+            GoesLast = fits && await Task.Run(() => group.Shards.Any(shard => Migrates(shard, earlier)));
             _usualEnd = Deadline.After(UsualWait, clock);
         }
 
@@ -43,6 +44,10 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
         _awaited = others.Find(MayRefuse);
         return _awaited is null;
     }
+
+    private static bool Migrates(ShardPlan shard, MachineBuild earlier) =>
+        shard.Machine is IComparedBuild next && BuildFit.FindType(earlier, shard) is { } type
+        && next.MigratesFrom(type, shard.IsCalledByWorkflows);
 
     // A group without a serving leader may still load its state.
     private bool MayRefuse(GroupPlan other) => groups[other.Id].Leaders.Code?.Status is not { } status

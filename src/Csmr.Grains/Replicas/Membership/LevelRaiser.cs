@@ -29,7 +29,7 @@ internal sealed class LevelRaiser(
     private Task _checking = Task.CompletedTask;
 
     /// <summary>Whether this silo has agreed to more than the group has reached.</summary>
-    public bool IsBehind => levels.IsBehind(node.Configuration, group.Machine.Definition);
+    public bool IsBehind => levels.IsBehind(node.Configuration, group.Definition);
 
     /// <summary>Checks from time to time whether the group can be raised.</summary>
     public void Tick()
@@ -52,7 +52,7 @@ internal sealed class LevelRaiser(
 
         if (next is not null)
         {
-            next = group.Machine.Definition.IsEntity ? next.WithSecret(RandomNumberGenerator.GetHexString(SecretDigits)) : next;
+            next = group.Definition.IsEntity ? next.WithSecret(RandomNumberGenerator.GetHexString(SecretDigits)) : next;
 
             // If the node refuses the proposal now, the next check repeats it.
             _ = pending.AddAsync([], out var token);

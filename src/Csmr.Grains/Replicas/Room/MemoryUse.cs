@@ -9,17 +9,15 @@ internal enum MemoryUse
     /// <summary>The state that must stay in memory.</summary>
     Data = 1,
 
-    Messages = 2,
-
     /// <summary>Indexes that are being built.</summary>
-    NewIndexes = 3,
+    NewIndexes = 2,
 
-    KeptAnswers = 4,
-    OpenAnswers = 5,
-    PendingCalls = 6,
+    KeptAnswers = 3,
+    OpenAnswers = 4,
+    PendingCalls = 5,
 
     /// <summary>The rows of a replica on disk that no snapshot has written yet. They refuse no call either.</summary>
-    Changes = 7,
+    Changes = 6,
 }
 
 /// <summary>The bytes of each <see cref="MemoryUse"/>, for a replica, a service or a server. Thread-safe.</summary>

@@ -73,11 +73,11 @@ internal sealed class ReplicaMemory(ServiceMemory service)
     private void Publish()
     {
         var rows = _usage.Rows + _frozenBytes;
+        var keys = _rowUse == MemoryUse.Data ? Math.Min(_usage.RowsOfKeys, rows) : 0;
         _used[MemoryUse.Rows] = _rowUse == MemoryUse.Rows ? rows : 0;
         _used[MemoryUse.Changes] = _rowUse == MemoryUse.Changes ? rows : 0;
-        _used[MemoryUse.Data] = _usage.Data + _estimate + (_rowUse == MemoryUse.Data ? rows : 0);
-        _used[MemoryUse.Messages] = _usage.Messages;
-        _used[MemoryUse.KeptAnswers] = _usage.KeptAnswers;
+        _used[MemoryUse.Data] = _usage.Data + _estimate + (_rowUse == MemoryUse.Data ? rows - keys : 0);
+        _used[MemoryUse.KeptAnswers] = _usage.KeptAnswers + keys;
         _used[MemoryUse.OpenAnswers] = _usage.OpenAnswers;
         _used[MemoryUse.PendingCalls] = _usage.PendingCalls;
     }

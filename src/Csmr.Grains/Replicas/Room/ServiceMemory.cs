@@ -24,16 +24,16 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
 
     private static readonly Pool[] Pools =
     [
-        new([MemoryUse.Data, MemoryUse.Messages], [Lacks.Data, Lacks.Data, Lacks.Results], "Delete data, or give the server more memory."),
+        new(MemoryUse.Data, [Lacks.Data, Lacks.Data, Lacks.Results], "Delete data, or give the server more memory."),
         new(
-            [MemoryUse.KeptAnswers],
+            MemoryUse.KeptAnswers,
             [Lacks.Keys, Lacks.Sessions],
             "Old ones are dropped. Return less from updates, or give the server more memory."),
         new(
-            [MemoryUse.OpenAnswers],
+            MemoryUse.OpenAnswers,
             [Lacks.OpenAnswers, Lacks.AcceptedCalls],
             "Send fewer calls at once, or give the server more memory."),
-        new([MemoryUse.PendingCalls], [Lacks.PendingCalls], "Send fewer calls at once, and see whether a group is down."),
+        new(MemoryUse.PendingCalls, [Lacks.PendingCalls], "Send fewer calls at once, and see whether a group is down."),
     ];
 
     private volatile Described? _described;
@@ -98,16 +98,16 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
         return (lacks, isSevere);
     }
 
-    private long Measure(Pool pool) => pool.Uses.Sum(Measure);
+    private long Measure(Pool pool) => Measure(pool.Use);
 
     // The size at which the pool has TimesFree times what is free, if only this pool changes.
     private long ComputeShare(Pool pool, int mark)
     {
         var budget = server.BudgetBytes;
-        var counted = pool.Uses.Sum(use => Used[use]) + Math.Min(Measure(pool) - pool.Uses.Sum(use => Used[use]), server.Uncounted.Bytes);
+        var counted = Used[pool.Use] + Math.Min(Measure(pool) - Used[pool.Use], server.Uncounted.Bytes);
         var room = counted + server.FreeBytes + (mark * budget / MarksInBudget);
         var small = budget / SmallPoolsInBudget / server.Services.Count;
-        var isBrief = pool.Uses is [MemoryUse.OpenAnswers or MemoryUse.PendingCalls];
+        var isBrief = pool.Use is MemoryUse.OpenAnswers or MemoryUse.PendingCalls;
         var share = Math.Min(room / (TimesFree + 1) * TimesFree, isBrief ? (mark + 1) * budget / BriefPoolsInBudget : room);
         return Math.Max(share, Math.Max(1, small * (mark + 1)));
     }
@@ -116,7 +116,7 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
     {
         var full = Pools.Where(pool => lacks.HasFlag(pool.Marks[0])).ToList();
         var parts = full.Select(pool =>
-            $"The {string.Join(" and ", pool.Uses.Where(use => Measure(use) > 0).Select(NameOf))} of this service "
+            $"The {NameOf(pool.Use)} of this service "
             + $"take {ToMib(Measure(pool))}, and {ToMib(ComputeShare(pool, mark: 0))} are allowed. {pool.Advice}");
         return $"The memory of {server.Silo} is full for service '{name}'. {DescribeLargest(full)}{string.Join(' ', parts)}";
     }
@@ -126,18 +126,18 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
     {
         var ownBytes = full.Max(Measure);
         var (service, use) = server.Services
-            .SelectMany(static one => Pools.SelectMany(static pool => pool.Uses).Select(use => (Service: one, Use: use)))
+            .SelectMany(static one => Pools.Select(pool => (Service: one, pool.Use)))
             .MaxBy(static one => one.Service.Measure(one.Use));
         var bytes = service.Measure(use);
         return server.Uncounted.Bytes > Math.Max(bytes, ownBytes) ? $"Other objects of the process take {ToMib(server.Uncounted.Bytes)}. "
-            : bytes > ownBytes && (service != this || !full.Exists(pool => pool.Uses.Contains(use)))
+            : bytes > ownBytes && (service != this || !full.Exists(pool => pool.Use == use))
                 ? $"The {service.NameOf(use)} of service '{service.Name}' take {ToMib(bytes)}. "
             : "";
     }
 
     private string NameOf(MemoryUse use) => use switch
     {
-        MemoryUse.Data => machine.IsEntity ? "entities in memory and later calls" : (machine.IsPartOfPlatform ? machine.Name : "") switch
+        MemoryUse.Data => machine.IsEntity ? "entities, later calls and messages" : (machine.IsPartOfPlatform ? machine.Name : "") switch
         {
             "kv" => "keys in memory and expiry times",
             "queue" => "jobs",
@@ -146,7 +146,6 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
             "lock" or "registry" => "leases",
             _ => "data",
         },
-        MemoryUse.Messages => "waiting messages",
         MemoryUse.KeptAnswers => "kept answers for idempotency keys",
         MemoryUse.OpenAnswers => "answers to running calls",
         _ => "pending atomic calls",
@@ -154,9 +153,9 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
 
     private static string ToMib(long bytes) => $"{Math.Max(1, bytes >> 20)} MiB";
 
-    /// <summary>Uses that have one share.</summary>
+    /// <summary>A use of memory, with its marks and the advice for when it is full.</summary>
     /// <param name="Marks">What the service lacks from each mark on.</param>
-    private sealed record Pool(MemoryUse[] Uses, Lacks[] Marks, string Advice);
+    private sealed record Pool(MemoryUse Use, Lacks[] Marks, string Advice);
 
     private sealed record Described((Lacks, bool, long) Key, Shortage Shortage);
 }

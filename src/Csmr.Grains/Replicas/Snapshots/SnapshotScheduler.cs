@@ -84,7 +84,7 @@ internal sealed class SnapshotScheduler(
     /// <summary>Whether a snapshot is being taken, or waits for its turn.</summary>
     public bool HasWork => _isWanted || !Taking.IsCompleted;
 
-    private bool IsLoadedWhole => group.Machine.Definition.IsLoadedWhole;
+    private bool IsLoadedWhole => group.Definition.IsLoadedWhole;
 
     private MachineEstimate? Estimate =>
         field ??= executor is not null && _memory.Service.IsEstimated ? new MachineEstimate(_memory, storage.Memory, execution) : null;

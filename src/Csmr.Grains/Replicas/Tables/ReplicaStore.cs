@@ -1,3 +1,4 @@
+using Csmr.Composition.Plans;
 using Csmr.Calls;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
@@ -12,7 +13,7 @@ namespace Csmr.Grains.Replicas.Tables;
 /// </summary>
 /// <param name="folder">Null if the state must stay in memory.</param>
 internal sealed class ReplicaStore(
-    GroupId group, ISnapshotStore files, ITableFolder? folder, TablePlacement placement, ViewLeases views, TableCleaner cleaner)
+    GroupPlan plan, ISnapshotStore files, ITableFolder? folder, TablePlacement placement, ViewLeases views, TableCleaner cleaner)
 {
     private readonly Lock _lock = new();
     private volatile ReplicaTables? _tables;
@@ -38,7 +39,7 @@ internal sealed class ReplicaStore(
 
     /// <summary>FS3: the part of the room for a second copy of the state that a file from or for a peer takes.</summary>
     public long CopyBytes => _tables is null ? 0
-        : Copying.IsCompleted ? files.Find(group)?.FileBytes ?? 0
+        : Copying.IsCompleted ? files.Find(plan.Id)?.FileBytes ?? 0
         : _tables?.Catalog?.StateBytes ?? 0;
 
     /// <inheritdoc cref="TableCleaner.ListHolders"/>
@@ -51,9 +52,9 @@ internal sealed class ReplicaStore(
     public StoredSnapshot? FindNewest()
     {
         OpenExisting();
-        var file = files.Find(group);
+        var file = files.Find(plan.Id);
         return _tables?.Catalog is { } catalog && !(file?.Slot > catalog.Slot)
-            ? new StoredSnapshot(group, catalog.Slot, catalog.StateBytes)
+            ? new StoredSnapshot(plan.Id, catalog.Slot, catalog.StateBytes)
             : file;
     }
 
@@ -72,8 +73,8 @@ internal sealed class ReplicaStore(
             return;
         }
 
-        var snapshot = files.Find(group, slot)
-            ?? throw new SnapshotException($"the snapshot of group {group} at slot {slot} is missing: restart the process");
+        var snapshot = files.Find(plan.Id, slot)
+            ?? throw new SnapshotException($"the snapshot of group {plan.Id} at slot {slot} is missing: restart the process");
         var tables = machine.HasMaps() ? PrepareTables(snapshot) : null;
         using var content = files.OpenContent(snapshot);
         if (tables is null)
@@ -100,7 +101,7 @@ internal sealed class ReplicaStore(
     {
         var catalog = tables.Save(head, mark);
         Tidy();
-        return new StoredSnapshot(group, catalog.Slot, catalog.StateBytes);
+        return new StoredSnapshot(plan.Id, catalog.Slot, catalog.StateBytes);
     }
 
     /// <summary>Measures the tables, and begins a compaction if they are mostly waste.</summary>
@@ -121,7 +122,7 @@ internal sealed class ReplicaStore(
     {
         if (_tables?.Catalog is { } catalog && Copying.IsCompleted)
         {
-            files.Release(group, catalog.Slot);
+            files.Release(plan.Id, catalog.Slot);
         }
     }
 
@@ -131,19 +132,19 @@ internal sealed class ReplicaStore(
         folder?.DeleteDamaged();
         ReleaseFiles();
         var hasRows = _tables is { } tables && cleaner.EraseBefore(tables, slot);
-        return files.EraseBefore(group, slot) || hasRows || !Copying.IsCompleted;
+        return files.EraseBefore(plan.Id, slot) || hasRows || !Copying.IsCompleted;
     }
 
     /// <summary>Deletes all, durably. No snapshot may be taken or received meanwhile.</summary>
     public async Task ClearAsync()
     {
-        placement.Forget(group);
+        placement.Forget(plan.Id);
 
         // Without its tables, a copy ends at once.
         await LongWork.RunAsync(DeleteTables);
         await LongWork.RunAsync(() => folder?.DeleteDamaged());
         await Copying;
-        await LongWork.RunAsync(() => files.Clear(group));
+        await LongWork.RunAsync(() => files.Clear(plan.Id));
     }
 
     private ReplicaTables? FindTables(Slot slot) => _tables is { } tables && tables.Catalog?.Slot == slot ? tables : null;
@@ -153,8 +154,8 @@ internal sealed class ReplicaStore(
     {
         var wasOnDisk = _tables?.Catalog is not null;
         var configuration = ReadStart(snapshot).Configuration;
-        var mayMove = MayMove && !configuration.IsEmpty && placement.Allows(GroupConfiguration.Read(configuration));
-        var goesToDisk = wasOnDisk || (mayMove && placement.MustLoadToDisk(group, snapshot.FileBytes));
+        var mayMove = MayMove && !configuration.IsEmpty && placement.Allows(GroupConfiguration.Read(configuration), plan.Definition);
+        var goesToDisk = wasOnDisk || (mayMove && placement.MustLoadToDisk(plan.Id, snapshot.FileBytes));
         lock (_lock)
         {
             if (_tables is not null)

@@ -37,8 +37,7 @@ internal sealed class TablePlacement(StateOnDisk rule, ServerMemory memory, int 
     private long SpilledBytesMin => ChangedBytesMax / 2 / groups;
 
     /// <summary>Whether the replicas of a group may move. A witness copies a whole snapshot whenever its log is long.</summary>
-    /// <remarks>A state moves only after the replay of the entries below the floor, because these know no tables.</remarks>
-    public bool Allows(GroupConfiguration group) => group.Level >= Levels.Floor && rule switch
+    public bool Allows(GroupConfiguration group, MachineDefinition machine) => group.Level >= machine.OnDiskSince && rule switch
     {
         StateOnDisk.Auto => !group.Members.Any(static member => member.IsWitness),
         _ => rule == StateOnDisk.Always,

@@ -45,7 +45,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     /// <summary>Tells the replica's account where its rows are, and whether they can move.</summary>
     public void NotePlace() => _memory.RowUse = _store.Tables is not null ? MemoryUse.Changes
-        : _store.MayMove && storage.Tables.Allows(node.InForce) ? MemoryUse.Rows
+        : _store.MayMove && storage.Tables.Allows(node.InForce, group.Definition) ? MemoryUse.Rows
         : MemoryUse.Data;
 
     /// <summary>Looks at the tables.</summary>

@@ -25,6 +25,9 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
     /// <summary>Whether no groups take the place of the lost ones. Then <see cref="EndCalls"/> is the last step.</summary>
     public bool IsFinal { get; init; }
 
+    /// <summary>Tells whether the keys of a shard begin in a group. In a shared group, their names differ.</summary>
+    public Func<GroupId, GroupId, bool> BeginsIn { get; init; } = static (shard, group) => shard == group;
+
     public void Take(GroupId group, byte[] reply) => (lost.Contains(group) ? _ofLost : _reports)[group] = ResetReport.Read(reply);
 
     /// <summary>Finds the open calls and the number of this reset. It changes nothing.</summary>
@@ -52,10 +55,10 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
         var told = _reports.SelectMany(static report => report.Value.Moved.Select(keys => (By: report.Key, Keys: keys))).ToArray();
         foreach (var (by, (original, range)) in told)
         {
-            var isHeld = lost.Contains(original) && range.Group == by;
+            var isHeld = lost.Any(group => BeginsIn(original, group)) && range.Group == by;
 
             // Keys may have been passed on, so their way may lead over a lost group although it does not end there.
-            var isAway = original == by && range.Group != by;
+            var isAway = BeginsIn(original, by) && range.Group != by;
             if (isHeld || (isAway && Array.Exists(told, one => one.Keys.OriginalGroup == original && lost.Contains(one.Keys.Range.Group))))
             {
                 return original;
@@ -102,7 +105,7 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
             var originals = told.Where(keys => keys.Range.Group == group).Select(static keys => keys.OriginalGroup).ToHashSet();
             var notice = new ResetNotice(ResetStep.Begin, Number, [.. survivors, .. lost.Where(other => other != group)])
             {
-                Moved = [.. told.Where(keys => keys.OriginalGroup == group || originals.Contains(keys.OriginalGroup))],
+                Moved = [.. told.Where(keys => BeginsIn(keys.OriginalGroup, group) || originals.Contains(keys.OriginalGroup))],
             };
             yield return new ResetQuestion([group], notice.Pack());
         }

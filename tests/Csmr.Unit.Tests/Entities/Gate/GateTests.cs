@@ -55,6 +55,21 @@ public sealed class GateTests(GateTests.Builds builds) : IClassFixture<GateTests
     }
 
     [Fact]
+    public void InitialValue_ThatAMigrationKeeps_IsGivenToOlderDataToo()
+    {
+        var oldest = Fill("Net");
+        var between = Bring(Fill("Net"), Way.Rollout, "Rate19");
+
+        Assert.All(All, way => Assert.Equal("119", Bring(between, way, "Kept19").Call("total")));
+        Assert.All(All, way => Assert.Equal("119", Bring(oldest, way, "Kept19").Call("total")));
+        Assert.Equal("121", Fill("Kept19").Call("total"));
+    }
+
+    [Fact]
+    public void Data_FromBeforeAMember_GetWhatADirectRolloutGives() =>
+        Assert.All(All, way => Assert.Equal("121", Bring(Fill("Net"), way, "Rate21").Call("total")));
+
+    [Fact]
     public void Migration_ThatAllHavePassed_CanBeRetired_ButNotEmptied()
     {
         var data = Bring(Fill("Net"), Way.Rollout, "Cents");
@@ -140,6 +155,7 @@ public sealed class GateTests(GateTests.Builds builds) : IClassFixture<GateTests
             ["Rate21"] = $"{Taxed} public long Rate = 21;",
             ["Stored19"] = $"{Taxed} public long Rate = 19; [Migration(1)] void Store() {{ }}",
             ["Stored21"] = $"{Taxed} public long Rate = 21; [Migration(1)] void Store() {{ }}",
+            ["Kept19"] = $"{Taxed} public long Rate = 21; [Migration(1)] void Keep(long rate = 19) => Rate = rate;",
             ["Paid"] = $"{Staged} public enum Stages {{ Paid }}",
             ["Trial"] = $"{Staged} public enum Stages {{ Trial, Paid }}",
             ["Lines"] = "public record Line(long Price); public List<Line> Lines = []; public void Fill() => Lines = [new(100)];",

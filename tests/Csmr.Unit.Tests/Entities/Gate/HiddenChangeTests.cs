@@ -12,6 +12,7 @@ public sealed class HiddenChangeTests
 {
     private const string Lines = "List<Line> _lines = []; public void Fill() => _lines = [«new(1)¦¦»];";
     private const string Net = "long _net; public void Fill() => _net = 100;";
+    private const string Numbered = "[JsonConverter(typeof(JsonNumberEnumConverter<Stage>))] ";
 
     private const string Converter = """
         class Own<T> : JsonConverter<T>
@@ -73,6 +74,43 @@ public sealed class HiddenChangeTests
         Assert.All([Way.Rollout, Way.Restore], way => Assert.Contains(cure, data.TryBring(way, last, out _), StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("Stage _stage; public void Fill() { } enum Stage { «¦Draft,» Open = 1 }", "0, which stood for no member of Stage")]
+    [InlineData(
+        "Stage? _stage; public void Fill() => _stage = (Stage)2; enum Stage { Open, «¦Due,» Paid }",
+        "'stage' of Bill has the number 2, which stood for no member of Stage and now stands for 'paid'. Give the new member another")]
+    [InlineData(
+        "Line? _line; public void Fill() => _line = new((Stage)7); record Line(Stage Stage); enum Stage { Open«¦, Due = 7» }",
+        "put [RetypedMembers(\"stage\")] at Line")]
+    [InlineData("List<Stage> _all = []; public void Fill() => _all = [(Stage)(-1)]; enum Stage { Open«¦, Due = -1» }", "stands for 'due'")]
+    [InlineData(
+        "Dictionary<Stage, int> _all = []; public void Fill() => _all[(Stage)1] = 1; enum Stage { Open«¦, Due» }", "stands for 'due'")]
+    [InlineData(
+        "Right _right; public void Fill() => _right = (Right)5; [Flags] enum Right { Read = 1, Write = 2«¦, Drop = 4» }",
+        "stood for 'read' of Right and now stands for 'drop', 'read'")]
+    [InlineData(
+        "Right _right; public void Fill() => _right = (Right)9; [Flags] enum Right { «Read = 1, Write = 2¦Write = 1, Read = 2» }",
+        "stood for 'read' of Right and now stands for 'write'")]
+    [InlineData(
+        Numbered + "Stage _stage; public void Fill() => _stage = (Stage)1; enum Stage { Open«¦, Due» }", "stood for no member")]
+    [InlineData(Net + "«¦" + Numbered + "Stage _stage;» enum Stage { «¦¦Draft,» Open = 1 }", "0, which stood for no member")]
+    [InlineData(
+        "«Stage _old; public void Fill() => _old = (Stage)1;¦Stage _stage; [Migration(1)] void Rename(Stage old) => _stage = old;» "
+        + "enum Stage { Open«¦, Due» }",
+        "'old' of Bill has the number 1")]
+    [InlineData(
+        "Line? _line; public void Fill() => _line = new((Stage)1); «¦[RetypedMembers(\"stage\")]» record Line(Stage Stage); "
+        + "enum Stage { Open«¦, Due¦, Late, Due» }",
+        "stood for 'due' of Stage and now stands for 'late'")]
+    public void StoredNumber_ThatWouldStandForAnotherMember_IsRefused(string source, string cure)
+    {
+        var (data, last) = Prepare(source);
+
+        Assert.All(
+            [Way.Rollout, Way.Restore, Way.Import],
+            way => Assert.Contains(cure, data.TryBring(way, last, out _), StringComparison.Ordinal));
+    }
+
     [Fact]
     public void ComputedMember_WithTheSameCodeAndAnotherValue_IsRefused()
     {
@@ -95,6 +133,14 @@ public sealed class HiddenChangeTests
         + "class Line { public long Net; «public string Fax = \"\";¦¦public int Count;¦public int Count;» } "
         + "«¦¦¦[Migration(1)] void Rename(List<Line> lines) => _items = lines;»")]
     [InlineData(Net + "«¦bool _isStaff; [Migration(1)] void Mark() => _isStaff = true;¦[Migration(1)] void Mark() { }»")]
+    [InlineData("Right _right; public void Fill() { } [Flags] enum Right { «¦None = 0,» Read = 1, Write = 2 }")]
+    [InlineData("Stage _stage; public void Fill() => _stage = (Stage)7; enum Stage { «¦Draft,» Open }")]
+    [InlineData(Numbered + "Stage _stage; public void Fill() => _stage = Stage.Paid; enum Stage { Open, Paid«¦, Due» }")]
+    [InlineData(
+        "Right _right; public void Fill() => _right = (Right)11; [Flags] enum Right { Read = 1, Write = 2«¦, Both = 3, Drop = 4» }")]
+    [InlineData(
+        "Line? _line; public void Fill() => _line = new(0); «¦[RetypedMembers(\"stage\")]» record Line(Stage Stage); "
+        + "enum Stage { «¦Unknown,» Open = 1 }")]
     public void HarmlessChange_IsTaken_AndItsBuildTakesItsOwnData(string source)
     {
         var (data, last) = Prepare(source);

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Machines;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
@@ -78,7 +79,7 @@ public sealed class IndexModelTests
     {
         var plan = new LotBuilds(new Random(1)).Store.GatewayPlan;
         var group = plan.Groups[0];
-        var machine = new ReplicatedMachine(group.Machine, group.Settings, group.Id, language: null, builds: null);
+        var machine = new ReplicatedMachine(GroupCode.Of(group), group.Id, language: null, builds: null);
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
         machine.Apply(machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1, raised)), replies: null);
         var reads = new WireWriter();

@@ -66,7 +66,7 @@ public sealed class MessageProgressTests
             _cluster.Execute("echo", new { key = "a", to = "k" });
         }
 
-        var peers = (Csmr.Changes.IFollowableStore)_cluster.Groups[2].Leader.Executor.Machines.First().Machine;
+        var peers = (Csmr.Changes.IFollowableStore)_cluster.Groups[2].Leader.Executor.Locations.Machines.First().Machine;
         _cluster.RunUntil(() => peers.ReadFrom("k").Any(), "the first batch has arrived");
         Assert.InRange(GroupOutboxes.Capture(_cluster.Groups[2].Leader).Measure(0).Count, 1, 256);
         _cluster.Call("tell", new { key = "k", to = "x" });
@@ -133,8 +133,9 @@ public sealed class MessageProgressTests
         _cluster.Execute("call", new { key = "a", to = "k", method = "Order" });
         _cluster.Trace = null;
         _cluster.Settle();
-        var queues = (QueueMachine)_cluster.Groups[0].Leader.Executor.Machines.First().Machine;
-        Assert.Equal(Trace, Assert.Single(queues.FindQueue("work").Jobs).Trace);
+        var queues = (QueueMachine)_cluster.Groups[0].Leader.Executor.Locations.Machines.First().Machine;
+        var work = queues.Open("work");
+        Assert.Equal(Trace, work.GetContent(Assert.Single(work.Jobs)).Trace);
     }
 
     [Fact]

@@ -42,6 +42,22 @@ public sealed class MessageRoomTests
         Assert.Equal(CommandReplyKind.Executed, _cluster.Execute("order", new { key = "a", chars = Chars }).Kind);
     }
 
+    /// <summary>The shares are rows too, which a replica on disk must keep over its snapshots and restarts.</summary>
+    [Fact]
+    public void Shares_AtAReplicaOnDisk_RefuseTheSameCalls()
+    {
+        _cluster.Groups[1].AddReplicaOnDisk(seed: 1);
+        _cluster.Groups[2].IsDown = true;
+        var kinds = new List<CommandReplyKind>();
+        for (var call = 0; call < 200; call++)
+        {
+            kinds.Add(Bounce("a", to: call % 20 == 0 ? $"k{call}" : "k", hops: 1));
+            _cluster.Execute("order-later", new { key = $"b{call % 7}", chars = 1 });
+        }
+
+        Assert.Equal([CommandReplyKind.Executed, CommandReplyKind.OutboxFull], kinds[100..].Distinct());
+    }
+
     /// <summary>Each message from x makes k add a job, but the queue is down.</summary>
     [Fact]
     public void Chain_WhoseEndIsDown_RefusesItsCallers()
@@ -137,7 +153,7 @@ public sealed class MessageRoomTests
     private int RunDueCalls()
     {
         var group = _cluster.Groups[1];
-        var due = group.Leader.Executor.Machines.SelectMany(one => ((ITimedStateMachine)one.Machine).FindDue(_cluster.NowMs)).ToList();
+        var due = group.Leader.Executor.Locations.Machines.SelectMany(one => ((ITimedStateMachine)one.Machine).FindDue(_cluster.NowMs)).ToList();
         due.ForEach(call => _cluster.Execute(group.Plan.Id, call.Operation, call[0], call[1]));
         return due.Count;
     }

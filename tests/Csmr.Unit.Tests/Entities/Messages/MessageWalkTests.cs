@@ -18,17 +18,19 @@ public sealed class MessageWalkTests
     [Fact]
     public void Messages_UnderFaults_ArriveOnceAndInOrder() => Assert.Equal(
         ["dead", "moved", "restored", "retried", "undecided"],
-        FurtherSeeds.Run(Enumerable.Range(1, 4), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
+        FurtherSeeds.Run(Enumerable.Range(1, 5), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
     [Trait("Long", "seeds")]
     public void Messages_WithFurtherSeeds_ArriveOnceAndInOrder() =>
-        Assert.Contains("restored", FurtherSeeds.Run(FurtherSeeds.After(4, seeds: 24), Walk).SelectMany(static seen => seen));
+        Assert.Contains("restored", FurtherSeeds.Run(FurtherSeeds.After(5, seeds: 24), Walk).SelectMany(static seen => seen));
 
     private static HashSet<string> Walk(int seed)
     {
         var random = new Random(seed);
-        var cluster = new PeerCluster(random, ["h", "p"], seed % 4 == 0 ? Replay.SendsMessages : Levels.Newest);
+        var plan = PeerCluster.CompilePeers(["h", "p"], group: seed > 4 && seed % 2 == 1 ? "shared" : "peers");
+        var cluster = new PeerCluster(random, plan, seed % 4 == 0 ? Replay.SendsMessages : Levels.Newest);
+        cluster.Groups[seed % cluster.Groups.Length].AddReplicaOnDisk(seed);
         var seen = new HashSet<string>();
         var line = random.GetItems(Keys, 2);
         for (var step = 0; step < 2500; step++)
@@ -82,7 +84,7 @@ public sealed class MessageWalkTests
                 break;
             case < 27:
                 var key = random.GetItems(Keys, 1)[0];
-                cluster.Move(peers[0].Plan.Id, key, random.Next(2) == 0 ? $"{key}\0" : null, peers[1].Plan.Id);
+                cluster.Move(peers[0].Plan.Shards[0].Id, key, random.Next(2) == 0 ? $"{key}\0" : null, peers[1].Plan.Id);
                 break;
             case < 30:
                 cluster.Cut();
@@ -101,7 +103,8 @@ public sealed class MessageWalkTests
 
     private static IEnumerable<string> Look(ReplicatedMachine group)
     {
-        var outboxes = group.Executor.Machines.Select(static one => ((IMessageSender)one.Machine).Outbox).ToArray();
+        var outboxes = group.Executor.Locations.Machines.Select(static one => one.Machine).OfType<IMessageSender>()
+            .Select(static one => one.Outbox).ToArray();
         return outboxes.SelectMany(static one => one.ListFailedAfter("", 0)).Select(static one => one.IsDead ? "dead" : "retried")
             .Concat(outboxes.Skip(1).Any(static one => one.Count > 0) ? ["moved"] : [])
             .Concat(GroupOutboxes.Capture(group).Measure(0).Count < outboxes.Sum(static one => one.WaitingCount) ? ["undecided"] : []);

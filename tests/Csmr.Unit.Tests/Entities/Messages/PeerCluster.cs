@@ -41,7 +41,7 @@ internal sealed class PeerCluster : IKeyLocations
     {
         _random = random;
         Plan = plan;
-        Groups = [.. Plan.Groups.Select(group => new PeerGroup(group, level, group.Machine.Definition.IsEntity ? builds : null))];
+        Groups = [.. Plan.Groups.Select(group => new PeerGroup(group, level, group.Definition.IsEntity ? builds : null))];
         _planners = Groups.ToDictionary(static group => group, _ => new DeliveryPlanner(Plan, this));
     }
 
@@ -74,12 +74,12 @@ internal sealed class PeerCluster : IKeyLocations
     public static CompilationResult Compile(string body) => ManifestCompiler.Compile(
         ManifestSource.FromText("peers.yaml", Manifest(body)), ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Peer))));
 
-    public static Plan CompilePeers(string[] borders, int jobsMax = 100_000)
+    public static Plan CompilePeers(string[] borders, int jobsMax = 100_000, string group = "peers")
     {
         var ranges = string.Concat(borders.Select(static border => $"to: {border}}}, {{from: {border}, "));
         var compiled = Compile($$$"""
             services:
-              peers: {machine: peer, partitions: {ranges: [{ {{{ranges}}} }]}}
+              peers: {machine: peer, group: {{{group}}}, partitions: {ranges: [{ {{{ranges}}} }]}}
               jobs: {machine: queue, settings: {jobsMax: {{{jobsMax}}} }}
             compose:
               api:
@@ -100,7 +100,9 @@ internal sealed class PeerCluster : IKeyLocations
     public KeyLocation Find(GroupId originalGroup, string key) =>
         Groups.Select(group => group.Leader.Executor.Locations.Find(originalGroup, key)).MaxBy(static range => range?.Epoch) is { } newest
             ? new KeyLocation(originalGroup, newest.Group, newest.Epoch)
-            : KeyLocation.ForUnmoved(originalGroup);
+            : FindFirst(originalGroup);
+
+    public KeyLocation FindFirst(GroupId shard) => new(shard, Plan.Shard(shard)?.Group ?? shard, Epoch: 0);
 
     /// <summary>Sends a call on its way.</summary>
     public void Call(string operation, object arguments) => Send(Bind(operation, arguments).Call);
@@ -177,7 +179,7 @@ internal sealed class PeerCluster : IKeyLocations
 
     public void CheckIndexes()
     {
-        foreach (var (_, machine) in Groups.SelectMany(static group => group.Leader.Executor.Machines))
+        foreach (var (_, machine) in Groups.SelectMany(static group => group.Leader.Executor.Locations.Machines))
         {
             machine.CheckIndexes();
         }
@@ -205,7 +207,7 @@ internal sealed class PeerCluster : IKeyLocations
     }
 
     /// <summary>Counts the coins of all keys, without a call.</summary>
-    public int CountCoins() => Groups.Skip(1).SelectMany(static group => group.Leader.Executor.Machines)
+    public int CountCoins() => Groups.Skip(1).SelectMany(static group => group.Leader.Executor.Locations.Machines)
         .SelectMany(static one => ((Csmr.Changes.IFollowableStore)one.Machine).ReadFrom(""))
         .Sum(static stored => JsonElement.Parse(stored.Value.Span).GetProperty("coins").GetInt32());
 
@@ -232,7 +234,8 @@ internal sealed class PeerCluster : IKeyLocations
     {
         foreach (var group in Groups)
         {
-            var items = other.Groups.Where(one => one.Plan.Service == group.Plan.Service).SelectMany(one => one.ListItems(checkpoint));
+            var service = group.Plan.Shards[0].Service;
+            var items = other.Groups.Where(one => one.Plan.Shards[0].Service == service).SelectMany(one => one.ListItems(checkpoint));
             var (part, id) = (new WireWriter(), Value.Of("id"));
             foreach (var item in items.Where(one => one.Key is null || group.Has(one.Key)))
             {

@@ -1,8 +1,10 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.Unit.Tests.Tables;
 
 namespace Csmr.Unit.Tests.Entities.Messages;
 
@@ -11,6 +13,7 @@ internal sealed class PeerGroup
 {
     private readonly ReplicatedMachine _follower;
     private readonly IBuilds? _builds;
+    private DiskReplica? _onDisk;
 
     public PeerGroup(GroupPlan plan, int level, IBuilds? builds = null)
     {
@@ -41,12 +44,20 @@ internal sealed class PeerGroup
         var replies = new List<byte[]>();
         Leader.Apply(Leader.AppliedUpTo.Next, entry, replies);
         _follower.Apply(Leader.AppliedUpTo, entry, replies: null);
+        _onDisk?.Follow(Leader, entry, replies);
         Cuts.AddRange(Leader.TakeCuts());
         return replies;
     }
 
+    /// <summary>TB4: from now on, a replica on disk must give the same answers.</summary>
+    public void AddReplicaOnDisk(int seed)
+    {
+        _onDisk = new DiskReplica(Create, seed);
+        _onDisk.Receive(Leader);
+    }
+
     /// <summary>Whether the plan gives it a key.</summary>
-    public bool Has(string key) => (Plan.Function?.FindPartition(key) ?? 0) == Plan.Part;
+    public bool Has(string key) => (Plan.Shards[0].Function?.FindPartition(key) ?? 0) == Plan.Shards[0].Part;
 
     public IEnumerable<StateItem> ListItems(string checkpoint) => Cuts.Single(cut => cut.Id == checkpoint).Parts
         .Where(static part => !StateCut.IsOriginalGroup(part, out _))
@@ -62,5 +73,5 @@ internal sealed class PeerGroup
         Assert.Equal(_follower.Digest(), Leader.Digest());
     }
 
-    private ReplicatedMachine Create() => new(Plan.Machine, Plan.Settings, Plan.Id, new CompositeLanguage(), _builds);
+    private ReplicatedMachine Create() => new(GroupCode.Of(Plan), Plan.Id, new CompositeLanguage(), _builds);
 }

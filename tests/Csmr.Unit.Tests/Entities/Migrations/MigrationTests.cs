@@ -118,7 +118,8 @@ public sealed class MigrationTests
         var seen = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var seed in seeds)
         {
-            var failure = Record.Exception(() => seen.UnionWith(new MigrationWalk(new Random(seed)).Run(seed % 2 == 0 ? 30 : 150)));
+            var walk = new MigrationWalk(new Random(seed), isShared: seed % 3 == 0);
+            var failure = Record.Exception(() => seen.UnionWith(walk.Run(seed % 2 == 0 ? 30 : 150)));
             Assert.True(failure is null, $"seed {seed}: {failure}");
         }
 

@@ -8,11 +8,11 @@ namespace Csmr.Unit.Tests.Entities.Migrations;
 /// MG1 to MG3: two builds arrive while calls overlap, are rolled back and meet moves and restarts. The leaders' updates come late, twice or
 /// never. Each amount must be the sum of its answered calls, and an index must be right or say that it is not.
 /// </summary>
-internal sealed class MigrationWalk(Random random)
+internal sealed class MigrationWalk(Random random, bool isShared = false)
 {
     private static readonly string[] Keys = [.. Enumerable.Range(10, 24).Select(static number => $"k{number}")];
 
-    private readonly WalletBuilds _builds = new(random);
+    private readonly WalletBuilds _builds = new(random, isShared);
     private readonly Dictionary<string, long> _amounts = [];
     private readonly List<(FollowedGroup Group, byte[] Update)> _due = [];
     private readonly HashSet<string> _seen = [];
@@ -70,7 +70,8 @@ internal sealed class MigrationWalk(Random random)
                 group.RestartSecond();
                 break;
             case < 76:
-                Store.Move(Pick(MovingStore.Store.Originals), key, null, Pick(MovingStore.Store.Holders));
+                var all = Store.GatewayPlan.Followed[0].All;
+                Store.Move(Pick(all.Originals), key, null, Pick(all.Holders));
                 break;
             case < 84:
                 var answer = ToLong(Store.Execute("get", new { key }));

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
@@ -44,11 +45,14 @@ internal sealed class WalletBuilds : IBuilds
         typeof(InUnits), typeof(InCents), typeof(InMills), typeof(OnlyMills), typeof(Broken),
     }.ToDictionary(static type => type.Name, static type => new EntityType(type));
 
+    private readonly bool _isShared;
     private ulong _requests;
 
-    public WalletBuilds(Random random)
+    /// <summary>If <paramref name="isShared"/>, the groups of the store have a second service, and another name.</summary>
+    public WalletBuilds(Random random, bool isShared = false)
     {
-        Store = new MovingStore(random, Compile(First), this);
+        _isShared = isShared;
+        Store = new MovingStore(random, Compile(First), this, findBuilds: group => group.IsShared ? new OfGroup(this, group.Id) : null);
         SwitchAll(First);
     }
 
@@ -97,10 +101,25 @@ internal sealed class WalletBuilds : IBuilds
         }
     }
 
-    private static Plan Compile(string build)
+    private Plan Compile(string build)
     {
-        var result = ManifestCompiler.Compile(ManifestSource.FromText("walk.yaml", Manifest), ShippedMachines.Catalog.With(Types[build]));
+        var keys = _isShared ? "spares: 1, group: bank}\n  more: {machine: wallet, group: bank}" : "spares: 1}";
+        var source = ManifestSource.FromText("walk.yaml", Manifest.Replace("spares: 1}", keys, StringComparison.Ordinal));
+        var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog.With(Types[build]));
         return result.Plan ?? throw new ArgumentException(string.Join('\n', result.Findings), nameof(build));
+    }
+
+    private sealed class OfGroup(WalletBuilds all, GroupId group) : IBuilds
+    {
+        public string First => all.First;
+
+        public bool HasEarlier => true;
+
+        public bool Has(string build) => true;
+
+        public MachineBuild Find(string build) => GroupCode.Of(all.Compile(build).Group(group)!) with { Id = build };
+
+        public void Release() => throw new NotSupportedException();
     }
 
     internal abstract class Wallet

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Cli.Rows;
+using Csmr.UserCode.Rows;
 using static Csmr.Unit.Tests.Entities.Rows.ImportedFile;
 
 namespace Csmr.Unit.Tests.Entities.Rows;
@@ -50,6 +51,7 @@ public sealed class AmbiguousFileTests
     [InlineData("key,visits\nNULL,1", "could be null or a key", ImportOptions.ExactKeys, "NULL")]
     [InlineData("key,note\nkey,note", "2: 'key' in column 'key' repeats the header", ImportOptions.ExactKeys, "key")]
     [InlineData("key,visits\nTotal,3", "2: 'Total' in column 'key' may begin a line with totals", ImportOptions.ExactKeys, "Total")]
+    [InlineData("key,visits,$class,$migration\nTotal,3,,0", "may begin a line with totals", ImportOptions.ExactKeys, "Total")]
     public void Key_ThatMayHaveBeenChanged_NeedsAnOption(string text, string question, string keys, string expected)
     {
         var format = text.StartsWith('{') ? Lines : Csv;
@@ -74,6 +76,30 @@ public sealed class AmbiguousFileTests
 
         Assert.EndsWith($"does not give them: {reset}. Add them, or say --reset-missing", refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain($"\"{reset}\"", Read(bytes, columns, options with { Resets = true })[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Replacement_ByAnOlderExport_NeedsOnlyTheMembersOfItsClass()
+    {
+        var described = PackedDescription.Pack(ImportedFile.Type.Description.ForRows().Write());
+        var lines = $$"""
+            {"key":"a","value":{"visits":1},"migration":0}
+            {"key":"b","value":{"visits":2},"migration":0,"class":"{{described}}"}
+            """;
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(lines));
+        using var csv = new MemoryStream();
+        CsvExport.Write(input, csv, ',', static _ => { });
+        ListedColumn[] later = [.. Columns, new("newer", "integer", false, null, "Int32")];
+        var options = Csv with { Replaces = true };
+        var cut = Encoding.UTF8.GetBytes($"key,visits,$migration,$class\na,1,0,{described}");
+
+        Assert.Equal("""{"key":"a","migration":0,"value":{"visits":1}}""", Read(csv.ToArray(), later, options)[0]);
+
+        Assert.Contains("give them: email, ", Refusal(cut, options), StringComparison.Ordinal);
+        Assert.DoesNotContain("newer", Refusal(cut, options), StringComparison.Ordinal);
+        Assert.Contains("give them: newer.", Refusal(csv.ToArray(), options with { SkippedColumns = "$class" }), StringComparison.Ordinal);
+
+        string Refusal(byte[] file, ImportOptions given) => Assert.Throws<RowFileException>(() => Read(file, later, given)).Message;
     }
 
     [Theory]

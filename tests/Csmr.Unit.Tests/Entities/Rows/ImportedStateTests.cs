@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Cli.Rows;
 using Csmr.Machines.Rows;
+using Csmr.UserCode.Rows;
 using Csmr.UserCode.States;
 using static Csmr.Unit.Tests.Entities.Rows.ImportedFile;
 
@@ -80,6 +81,28 @@ public sealed class ImportedStateTests
         Assert.StartsWith(problem, Store($"key,{member}\na,\"{cell}\"", Csv).Single(), StringComparison.Ordinal);
         Assert.StartsWith(problem, Store($"{{\"key\":\"a\",\"{member}\":{json}}}", Lines).Single(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Export_WithAKeyLikeTotal_GivesItsState_AlsoWithAHeaderInCapitals()
+    {
+        var described = PackedDescription.Pack(ImportedFile.Type.Description.ForRows().Write());
+        var line = $$"""{"key":"total","value":{"visits":1},"migration":0,"class":"{{described}}"}""";
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(line));
+        using var csv = new MemoryStream();
+        CsvExport.Write(input, csv, ',', static _ => { });
+        var text = Encoding.UTF8.GetString(csv.ToArray());
+        var header = text[..text.IndexOf('\n', StringComparison.Ordinal)];
+
+        Assert.Equal(Store(line, Lines), Store(text, Csv));
+        Assert.Equal(Store(line, Lines), Store(header.ToUpperInvariant() + text[header.Length..], Csv));
+    }
+
+    [Theory]
+    [InlineData("0.0")]
+    [InlineData("\"0\"")]
+    public void Export_WithAMigrationInAnotherForm_NamesThat(string migration) => Assert.Equal(
+        $"1: {migration} in 'migration' is no integer such as 1234.",
+        Store($$"""{"key":"a","value":{},"migration":{{migration}}}""", Lines).Single());
 
     // That release has neither $texts nor quotes around a text that looks like something else.
     [Fact]
