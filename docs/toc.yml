@@ -13,6 +13,7 @@
   items:
     - {name: Entities, href: use/entities.md}
     - {name: Atomic operations, href: use/operations.md}
+    - {name: Shared groups, href: use/groups.md}
     - {name: Messages, href: use/messages.md}
     - {name: Workers, href: use/workers.md}
     - {name: Workflows, href: use/workflows.md}
@@ -80,6 +81,7 @@
     - {name: Balance, href: operate/balance.md}
     - {name: Members, href: operate/members.md}
     - {name: Key moves, href: operate/moves.md}
+    - {name: Move into a shared group, href: operate/share-a-group.md}
     - {name: Corrupted replicas, href: operate/verify.md}
     - {name: Builds, href: operate/builds.md}
     - {name: Manifest changes, href: operate/manifest-changes.md}
