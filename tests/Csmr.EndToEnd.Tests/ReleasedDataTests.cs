@@ -55,7 +55,14 @@ public sealed class ReleasedDataTests
 
         Assert.True(offered.IsSuccessStatusCode, server.Output);
         Assert.Equal(0, await server.TerminateAsync());
-        Assert.Equal(stored, ListTables(folder.Sub("data")).Where(static table => !IsOfWork(table)));
+        var kept = stored.Where(table => !IsCopied(table)).ToArray();
+        Assert.True(2 * kept.Length > stored.Length, server.Output);
+        Assert.Equal(kept, ListTables(folder.Sub("data")).Where(table => !IsOfWork(table) && !IsCopied(table)));
+
+        // The release was killed, so some replicas do not know that the entries before another one's snapshot are chosen. Whether they
+        // copy that snapshot depends on who is elected, and how soon.
+        bool IsCopied(string table) => table.Split('/') is [.., var node, "tables", var group, _, _]
+            && server.Output.Contains($"group {group} at {node} has copied the state", StringComparison.Ordinal);
 
         static bool IsOfWork(string table) => table.Split('/')[^3] is "flows" or "jobs" or "times";
 

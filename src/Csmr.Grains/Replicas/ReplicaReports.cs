@@ -44,6 +44,9 @@ internal sealed partial class ReplicaReports(LocalReplicas local, ReplicaPorts p
     /// <summary>Reports that a replica begins to move its state to disk.</summary>
     public void ReportMove(GroupId group) => LogMove(group.Name, Silo);
 
+    /// <summary>Reports that a replica has got the snapshot of another one.</summary>
+    public void ReportCopy(StoredSnapshot copy) => LogCopy(copy.Group.Name, Silo, copy.Slot.Number, copy.FileBytes);
+
     /// <summary>Reports that the data of a removed replica are deleted.</summary>
     public void ReportFreed(GroupId group, ReplicaId replica) => LogFreed(replica, group.Name, Silo);
 
@@ -122,6 +125,11 @@ internal sealed partial class ReplicaReports(LocalReplicas local, ReplicaPorts p
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The replica of group {Group} at {Silo} moves its state from memory to disk")]
     private partial void LogMove(string group, string silo);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "The replica of group {Group} at {Silo} has copied the state of another replica (slot {Slot}, {Bytes} bytes)")]
+    private partial void LogCopy(string group, string silo, long slot, long bytes);
 
     [LoggerMessage(Message = "Group {Group} at {Silo} {News}")]
     private partial void LogBuild(LogLevel level, string group, string silo, string news);

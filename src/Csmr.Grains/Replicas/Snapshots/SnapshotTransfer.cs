@@ -85,6 +85,7 @@ internal sealed class SnapshotTransfer(
             {
                 storage.Snapshots.Note(snapshot);
                 var start = await LongWork.RunAsync(() => storage.GetStore(group).ReadStart(snapshot));
+                reports.ReportCopy(snapshot);
                 step(node => node.Install(start));
             }
             else
