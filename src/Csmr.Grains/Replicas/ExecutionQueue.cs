@@ -83,6 +83,9 @@ internal sealed class ExecutionQueue(
     /// <summary>The size of all entries that it has given to the replica.</summary>
     public long ExecutedBytes { get; private set; }
 
+    /// <summary>How long the replica has executed these entries.</summary>
+    public TimeSpan ExecutedTime { get; private set; }
+
     /// <summary>The build that the replica lacks; null while it has a state.</summary>
     public string? MissingBuild { get; private set; }
 
@@ -275,6 +278,7 @@ internal sealed class ExecutionQueue(
             Migration = result.Migration;
             ChangedBytes = result.ChangedBytes;
             RowBytes = result.RowBytes;
+            ExecutedTime += result.Duration;
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
             SweepAtMs = result.SweepAtMs;

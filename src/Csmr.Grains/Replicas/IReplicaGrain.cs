@@ -185,6 +185,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public long RowBytes { get; set; }
 
+    /// <summary>How long the entries of the work took, without its reads.</summary>
+    [field: NonSerialized]
+    public TimeSpan Duration { get; set; }
+
     /// <summary>The build that the work needed and the server lacks. The state is gone then, and only the answers count.</summary>
     [field: NonSerialized]
     public string? MissingBuild { get; set; }

@@ -109,6 +109,7 @@ internal sealed class ReplicaGrain(
             _watches.Remove(token);
         }
 
+        var begun = clock.GetTimestamp();
         foreach (var delivery in work.Deliveries)
         {
             var isAwaited = delivery.Tokens.Count > 0;
@@ -134,6 +135,7 @@ internal sealed class ReplicaGrain(
             _watches.Notify(result.Answers);
         }
 
+        result.Duration = clock.GetElapsedTime(begun);
         foreach (var read in work.Reads)
         {
             result.Answers.Add((read.Token, _machine.Read(read.Batch, work.TimeMs)));

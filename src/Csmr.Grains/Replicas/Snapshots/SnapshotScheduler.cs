@@ -130,7 +130,7 @@ internal sealed class SnapshotScheduler(
         var stored = _store.FindNewest();
         var newest = stored?.Slot ?? Slot.None;
         DropErased(stored);
-        _tables.Tick(execution.ChangedBytes, execution.RowBytes, hasExecuted: execution.AppliedUpTo > newest.Number);
+        _tables.Tick(execution, hasExecuted: execution.AppliedUpTo > newest.Number);
         _requested = _requested <= _store.Files.Find(group.Id)?.Slot || _tables.HasNoRequest ? Slot.None : _requested;
         var size = MeasureState(stored);
         Estimate?.Update(size.Snapshot);

@@ -20,6 +20,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     private readonly ReplicaStore _store = storage.GetStore(group);
     private readonly ReplicaMemory _memory = storage.GetMemory(group);
+    private readonly ReplayBudget _replay = new();
     private Deadline _nextCopy;
     private Deadline _nextRelease;
     private Deadline _nextTidy;
@@ -49,25 +50,25 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
         : MemoryUse.Data;
 
     /// <summary>Looks at the tables.</summary>
-    /// <param name="changedBytes">See <see cref="ExecutionResult.ChangedBytes"/>.</param>
-    /// <param name="rowBytes">See <see cref="ExecutionResult.RowBytes"/>.</param>
     /// <param name="hasExecuted">Whether the replica has executed entries since its last snapshot.</param>
     /// <exception cref="TablesException">TB5: another thread has failed to read them.</exception>
-    public void Tick(long? changedBytes, long rowBytes, bool hasExecuted)
+    public void Tick(ExecutionQueue execution, bool hasExecuted)
     {
         NotePlace();
+        _replay.NoteExecuted(execution.ExecutedTime);
         if (_store.Tables is { } tables)
         {
             tables.RequireIntact();
-            storage.Tables.Note(group.Id, hasExecuted ? changedBytes ?? 0 : 0, isOnDisk: true);
+            storage.Tables.Note(group.Id, hasExecuted ? execution.ChangedBytes ?? 0 : 0, isOnDisk: true);
             _isMoving = false;
-            var hasDeleted = hasExecuted && (tables.HasSlowChanges || tables.Catalog?.IsMuchLargerThan(rowBytes) == true);
-            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || hasDeleted || storage.Tables.MustWriteChanges(group.Id);
+            var hasDeleted = tables.HasSlowChanges || tables.Catalog?.IsMuchLargerThan(execution.RowBytes) == true;
+            var isOutdated = hasExecuted && (hasDeleted || _replay.IsSpent);
+            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || isOutdated || storage.Tables.MustWriteChanges(group.Id);
             _store.CompactSlowRange(tables);
             ReleaseFiles(tables.Catalog);
             Tidy();
         }
-        else if (changedBytes is { } bytes)
+        else if (execution.ChangedBytes is { } bytes)
         {
             var mayMove = _memory.RowUse == MemoryUse.Rows;
             storage.Tables.Note(group.Id, mayMove ? bytes : 0, isOnDisk: false);
@@ -94,6 +95,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
     /// <summary>Opens the tables for a snapshot; null if that must be a file.</summary>
     public async Task<ReplicaTables?> OpenAsync()
     {
+        _replay.BeginSnapshot();
         if (!_isMoving)
         {
             return _store.Tables;
@@ -112,7 +114,9 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     public async Task<StoredSnapshot> SaveAsync(ReplicaTables tables, MachineView head, long mark)
     {
+        var begun = clock.GetTimestamp();
         var saved = await LongWork.RunAsync(() => _store.Save(tables, head, mark));
+        _replay.EndSnapshot(clock.GetElapsedTime(begun));
         _memory.DropFrozen();
         return saved;
     }
