@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Globalization;
+using System.Text;
 
 namespace Csmr;
 
@@ -8,6 +10,9 @@ namespace Csmr;
 /// </summary>
 public sealed class JsonBuilder
 {
+    private static readonly SearchValues<char> Escaped =
+        SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static control => (char)control), '"', '\\']);
+
     private readonly WireWriter _text;
     private bool _needsComma;
 
@@ -52,19 +57,15 @@ public sealed class JsonBuilder
     {
         BeginValue();
         _text.Byte((byte)'"');
-        Span<byte> utf8 = stackalloc byte[4];
-        foreach (var rune in value.EnumerateRunes())
+        var rest = value.AsSpan();
+        while (rest.IndexOfAny(Escaped) is >= 0 and var at)
         {
-            if (rune.Value < ' ' || rune.Value == '"' || rune.Value == '\\')
-            {
-                Escape((byte)rune.Value);
-            }
-            else
-            {
-                _text.Raw(utf8[..rune.EncodeToUtf8(utf8)]);
-            }
+            Encoding.UTF8.GetBytes(rest[..at], _text);
+            Escape((byte)rest[at]);
+            rest = rest[(at + 1)..];
         }
 
+        Encoding.UTF8.GetBytes(rest, _text);
         _text.Byte((byte)'"');
         return this;
     }

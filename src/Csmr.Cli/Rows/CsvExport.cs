@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Csmr.Administration.Status;
-using Csmr.UserCode.Rows;
 using CsvHelper;
 
 namespace Csmr.Cli.Rows;
@@ -9,11 +8,11 @@ namespace Csmr.Cli.Rows;
 /// <summary>Writes JSON Lines as CSV. Each member of an entity is a column. The value of a store is one.</summary>
 internal static class CsvExport
 {
-    private const int ColumnsMax = 1000;
+    private const int BlockBytes = 64 << 10;
 
     private static readonly SearchValues<char> Separators = SearchValues.Create(",;\t|\"\r\n");
 
-    /// <summary>Reads the lines three times.</summary>
+    /// <summary>Reads the lines twice.</summary>
     /// <param name="lines">The lines.</param>
     /// <param name="output">Gets the CSV.</param>
     /// <param name="delimiter">What stands between two cells.</param>
@@ -21,48 +20,48 @@ internal static class CsvExport
     /// <param name="columns">The members of the class; none if they are not known. Then each unclear cell is marked.</param>
     public static void Write(Stream lines, Stream output, char delimiter, Action<long> written, IEnumerable<ListedColumn>? columns = null)
     {
-        var (members, own) = ListColumns(lines);
-        var marks = members is null ? [] : ListMarks(lines, (columns ?? []).ToLookup(static one => one.Name), members);
+        var layout = CsvLayout.Find(Read(lines, static _ => { }), columns ?? []);
 
         // Excel needs the mark to take the file for UTF-8.
         var options = new CsvWriterOptions { Separator = delimiter, WriteByteOrderMark = true };
         using var csv = CsvWriter.Create(output, options, leaveOpen: true);
-        string[] header = [RowFormat.KeyColumn, .. members?.Select(NameMember) ?? [RowFormat.ValueColumn], .. own.Select(NameOwn)];
-        Array.ForEach([.. header, .. marks.Select(static mark => mark.Column)], name => WriteText(csv, name));
+        string[] header =
+        [
+            RowFormat.KeyColumn, .. layout.Members?.Select(NameMember) ?? [RowFormat.ValueColumn], .. layout.Own.Select(NameOwn),
+            .. layout.Marks.Select(static mark => mark.Column),
+        ];
+        Array.ForEach(header, name => WriteText(csv, name));
         csv.EndRecord();
-        var rows = 0L;
-        foreach (var row in Read(lines))
-        {
-            WriteKey(csv, row.GetProperty("key").GetString()!);
-            if (members is null)
-            {
-                WriteAnyValue(csv, row.GetProperty("value"));
-            }
-
-            members?.ForEach(member => Write(csv, row.GetProperty("value"), member));
-            own.ForEach(name => Write(csv, row, name));
-            marks.ForEach(mark => WriteText(csv, string.Join(',', members!.Where(member => mark.Fits(row, member)))));
-            csv.EndRecord();
-            written(++rows);
-        }
+        csv.ParallelWrite(Read(lines, written), (own, line) => WriteRow(own, line, layout));
     }
 
-    /// <summary>Lists the columns that say what a cell cannot, as far as a row needs them.</summary>
-    private static List<Mark> ListMarks(Stream lines, ILookup<string, ListedColumn> columns, List<string> members)
+    private static void WriteRow(CsvWriter csv, ReadOnlyMemory<byte> line, CsvLayout layout)
     {
-        List<Mark> all =
-        [
-            new(RowFormat.MissingColumn, static (_, value) => value.ValueKind == JsonValueKind.Undefined),
-            new(RowFormat.TextsColumn, (member, value) => value.ValueKind == JsonValueKind.String
-                && value.GetString() is { } text && (string.IsNullOrWhiteSpace(text) || CellValues.IsJson(text))
-                && (text is ['[' or '{', ..] || !Holds(member, static column => column.Kind == "text"))),
-            new(RowFormat.NullsColumn, (member, value) =>
-                value.ValueKind == JsonValueKind.Null && !Holds(member, static column => column.IsNullable)),
-        ];
-        var needed = Read(lines).SelectMany(row => all.FindAll(mark => members.Exists(member => mark.Fits(row, member)))).ToHashSet();
-        return all.FindAll(needed.Contains);
+        using var document = JsonDocument.Parse(line);
+        var row = document.RootElement;
+        var value = row.GetProperty("value"u8);
+        WriteKey(csv, row.GetProperty("key"u8).GetString()!);
+        if (layout.Members is null)
+        {
+            WriteAnyValue(csv, value);
+        }
 
-        bool Holds(string member, Func<ListedColumn, bool> rule) => columns.Contains(member) && columns[member].All(rule);
+        foreach (var member in layout.Members ?? [])
+        {
+            Write(csv, value, member);
+        }
+
+        foreach (var name in layout.Own)
+        {
+            Write(csv, row, name);
+        }
+
+        foreach (var mark in layout.Marks)
+        {
+            WriteText(csv, mark.ListMembers(value, layout.Members!));
+        }
+
+        csv.EndRecord();
     }
 
     private static string NameOwn(string name) => name is "migration" or "notes" or "class" ? $"${name}" : name;
@@ -73,52 +72,30 @@ internal static class CsvExport
             ? RowFormat.MemberPrefix + name
             : name;
 
-    private static IEnumerable<JsonElement> Read(Stream lines)
+    // Other threads use the lines later, so each block gets a new array.
+    private static IEnumerable<ReadOnlyMemory<byte>> Read(Stream lines, Action<long> read)
     {
         lines.Position = 0;
-        using var reader = new StreamReader(lines, leaveOpen: true);
-        while (reader.ReadLine() is { } line)
+        var rest = ReadOnlyMemory<byte>.Empty;
+        var count = 0L;
+        while (lines.Position < lines.Length)
         {
-            using var row = JsonDocument.Parse(line);
-            yield return row.RootElement;
-        }
-    }
-
-    /// <summary>Returns the members of the entities, or null for a store, and the further members of the lines.</summary>
-    private static (List<string>? Members, List<string> Own) ListColumns(Stream lines)
-    {
-        var members = new OrderedDictionary<string, bool>(StringComparer.Ordinal);
-        var own = new SortedSet<string>(StringComparer.Ordinal);
-        var described = new List<string>();
-        foreach (var row in Read(lines))
-        {
-            own.UnionWith(row.EnumerateObject().Skip(2).Select(static member => member.Name));
-            if (!own.Contains("migration"))
+            var block = new byte[Math.Min(Math.Max(BlockBytes, 2 * rest.Length), rest.Length + lines.Length - lines.Position)];
+            rest.CopyTo(block);
+            lines.ReadExactly(block.AsSpan(rest.Length));
+            rest = block;
+            while (rest.Span.IndexOf((byte)'\n') is >= 0 and var end)
             {
-                continue;
-            }
-
-            if (row.GetProperty("value") is not { ValueKind: JsonValueKind.Object } state || members.Count > ColumnsMax)
-            {
-                throw new RowFileException($"the entities are no objects, or have more than {ColumnsMax} members. Export them as jsonl");
-            }
-
-            foreach (var member in state.EnumerateObject())
-            {
-                members.TryAdd(member.Name, true);
-            }
-
-            if (row.TryGetProperty("class", out var text))
-            {
-                described.AddRange(CheckpointRows.ListMembers(text.ToString()) ?? []);
+                yield return rest[..end];
+                rest = rest[(end + 1)..];
+                read(++count);
             }
         }
 
-        // A member that all entities lack gets a column too. So an import can tell it from a column that somebody has deleted.
-        described.ForEach(name => members.TryAdd(name, true));
-
-        // Without a row, only the key is known to be a column.
-        return (own.Contains("migration") || lines.Length == 0 ? [.. members.Keys] : null, [.. own]);
+        if (!rest.IsEmpty)
+        {
+            yield return rest;
+        }
     }
 
     private static void Write(CsvWriter csv, JsonElement owner, string name)
@@ -130,7 +107,8 @@ internal static class CsvExport
         else if (value.ValueKind == JsonValueKind.String)
         {
             // The class may lose this member before the import. Then only the quotes tell that 12 is a text.
-            WriteText(csv, value.GetString()!, isQuoted: CellValues.IsJson(value.GetString()!));
+            var text = value.GetString()!;
+            WriteText(csv, text, isQuoted: CellValues.IsJson(text));
         }
         else
         {
@@ -162,12 +140,5 @@ internal static class CsvExport
     {
         isQuoted |= string.IsNullOrWhiteSpace(text) || text.ContainsAny(Separators) || RowFormat.IsNullWord(text);
         csv.WriteField(RowFormat.Protect(text), isQuoted ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
-    }
-
-    /// <summary>A column that names the members of a row whose values meet a rule.</summary>
-    private sealed record Mark(string Column, Func<string, JsonElement, bool> Rule)
-    {
-        public bool Fits(JsonElement row, string member) =>
-            Rule(member, row.GetProperty("value").TryGetProperty(member, out var value) ? value : default);
     }
 }

@@ -4,8 +4,20 @@ namespace Csmr.Machines.Rows;
 public static class RowNames
 {
     /// <summary>Returns a text that is equal for names that are alike.</summary>
-    public static string Simplify(string name) =>
-        string.Concat(name.Where(static one => !char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff'))).ToUpperInvariant();
+    public static string Simplify(string name)
+    {
+        var kept = name.Length <= 256 ? stackalloc char[name.Length] : new char[name.Length];
+        var count = 0;
+        foreach (var one in name)
+        {
+            if (!char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff'))
+            {
+                kept[count++] = one;
+            }
+        }
+
+        return new string(kept[..count]).ToUpperInvariant();
+    }
 
     public static bool AreAlike(string one, string other) => Simplify(one) == Simplify(other);
 

@@ -21,6 +21,8 @@ internal static class KvCodec
     // The item of a key that expires begins with this byte and the expiry. No version is 0.
     private const byte ExpiryMark = 0;
 
+    private const string KeyFlaw = "a key is there twice, or has no value";
+
     public static void Write(KvState state, IBufferWriter<byte> output)
     {
         var writer = new WireWriter();
@@ -82,19 +84,29 @@ internal static class KvCodec
             return;
         }
 
-        var reader = new WireReader(item.Body);
+        var (version, expiry, value) = ReadItem(item.Body, machineVersion, state.Revision);
+        SnapshotFormat.Require(!state.Entries.TryGet(item.Key, out _), KeyFlaw);
+        state.Entries.Set(item.Key, version, value.ToArray());
+        state.Expiries.Add(item.Key, expiry);
+    }
+
+    /// <summary>Reads the body of a key's item. The value is a slice of it.</summary>
+    /// <exception cref="WireFormatException">It is no such body, or its version is above the revision.</exception>
+    public static (long Version, KvExpiry? Expiry, ReadOnlyMemory<byte> Value) ReadItem(
+        ReadOnlyMemory<byte> body, int machineVersion = Levels.Newest, long revision = long.MaxValue)
+    {
+        var reader = new WireReader(body);
         KvExpiry? expiry = null;
-        if (machineVersion >= Replay.ValuesExpire && item.Body.Span is [ExpiryMark, ..])
+        if (machineVersion >= Replay.ValuesExpire && body.Span is [ExpiryMark, ..])
         {
             reader.Byte();
             expiry = KvExpiry.Read(ref reader);
         }
 
         var version = SnapshotFormat.Positive(ref reader);
-        SnapshotFormat.Require(version <= state.Revision, "a version is above the revision");
-        SnapshotFormat.Require(!state.Entries.TryGet(item.Key, out _) && item.Body.Length > reader.Position, "a key is there twice, or has no value");
-        state.Entries.Set(item.Key, version, item.Body[reader.Position..].ToArray());
-        state.Expiries.Add(item.Key, expiry);
+        SnapshotFormat.Require(version <= revision, "a version is above the revision");
+        SnapshotFormat.Require(body.Length > reader.Position, KeyFlaw);
+        return (version, expiry, body[reader.Position..]);
     }
 
     /// <summary>Reads a snapshot.</summary>

@@ -7,17 +7,13 @@ internal static class KvRows
 {
     public static IEnumerable<Row> Read(IEnumerable<StateItem> items, long atMs)
     {
-        var state = new KvState(revision: long.MaxValue);
         foreach (var item in items.Where(static item => item.Key is not null))
         {
-            KvCodec.Take(item, state, Levels.Newest);
-            state.TryGet(item.Key!, out var entry);
-            var leftMs = state.Expiries.Find(item.Key!)?.AtMs - atMs;
-            var row = new Row(item.Key!, entry.Value.ToArray()) { TtlSeconds = (leftMs + 999) / 1000 };
-            state.Remove(item.Key!, out _);
+            var (_, expiry, value) = KvCodec.ReadItem(item.Body);
+            var leftMs = expiry?.AtMs - atMs;
             if (leftMs is null or > 0)
             {
-                yield return row;
+                yield return new Row(item.Key!, value) { TtlSeconds = (leftMs + 999) / 1000 };
             }
         }
     }

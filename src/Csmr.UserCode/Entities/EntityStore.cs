@@ -95,6 +95,13 @@ internal sealed class EntityStore
         return store;
     }
 
+    /// <summary>Reads the entity in the body of a key's item, without a copy.</summary>
+    public static EntityBytes ReadItem(ReadOnlyMemory<byte> body)
+    {
+        var (notes, _, ofStates) = Split(body, knowsNotes: true);
+        return new EntityBytes(KvCodec.ReadItem(ofStates).Value, notes.GetValueOrDefault());
+    }
+
     /// <summary>Whether a call at a level fails if it would lose a value.</summary>
     public bool RefusesLossesAt(int level) => level >= Levels.RefusesAllLosses || RefusesLosses;
 
@@ -239,25 +246,16 @@ internal sealed class EntityStore
 
     public void Take(StateItem item, bool knowsNotes = true)
     {
-        var reader = new WireReader(item.Body);
-        var ahead = reader;
-        var isMarked = knowsNotes && ahead.VarUInt() == NotesMark;
-        var notes = isMarked ? ahead.Bytes().ToArray() : [];
-        if (isMarked)
-        {
-            reader = ahead;
-        }
-
-        var calls = LaterCalls.Read(ref reader);
-        States.Take(item with { Body = item.Body[reader.Position..] });
+        var (notes, calls, ofStates) = Split(item.Body, knowsNotes);
+        States.Take(item with { Body = ofStates });
         if (item.Key is null)
         {
-            IsStrict |= isMarked;
+            IsStrict |= notes is not null;
             return;
         }
 
         LaterCalls.Set(item.Key, calls);
-        SetNotes(item.Key, notes);
+        SetNotes(item.Key, notes.GetValueOrDefault());
     }
 
     public void Forget(string key)
@@ -265,6 +263,23 @@ internal sealed class EntityStore
         States.Forget(key);
         LaterCalls.Set(key, []);
         SetNotes(key, default);
+    }
+
+    /// <summary>Reads the body of an item. The notes are null if it lacks their mark.</summary>
+    private static (ReadOnlyMemory<byte>? Notes, LaterCall[] Calls, ReadOnlyMemory<byte> OfStates) Split(
+        ReadOnlyMemory<byte> body, bool knowsNotes)
+    {
+        var reader = new WireReader(body);
+        var ahead = reader;
+        ReadOnlyMemory<byte>? notes = null;
+        if (knowsNotes && ahead.VarUInt() == NotesMark)
+        {
+            notes = ahead.Bytes();
+            reader = ahead;
+        }
+
+        var calls = LaterCalls.Read(ref reader);
+        return (notes, calls, body[reader.Position..]);
     }
 
     private static StoredMap ReadNotes(ref WireReader reader)

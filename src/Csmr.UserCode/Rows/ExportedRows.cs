@@ -22,12 +22,9 @@ internal sealed class ExportedRows
     /// <summary>Makes rows of the states among some items.</summary>
     public static IEnumerable<Row> ReadStates(IEnumerable<StateItem> items)
     {
-        var store = new EntityStore { States = { Revision = long.MaxValue } };
         foreach (var item in items.Where(static item => item.Key is not null && !OutboxCodec.IsMessage(item)))
         {
-            store.Take(item);
-            var (json, notes) = store.Find(item.Key!)!.Value;
-            store.Forget(item.Key!);
+            var (json, notes) = EntityStore.ReadItem(item.Body);
             yield return new Row(item.Key!, StateMarks.Remove(json.Span).ToArray())
             {
                 Migration = StateMarks.ReadMigration(json.Span),
@@ -64,13 +61,23 @@ internal sealed class ExportedRows
             return;
         }
 
-        using var state = JsonDocument.Parse(row.Json, new JsonDocumentOptions { MaxDepth = int.MaxValue });
-        if (state.RootElement.EnumerateObject().Select(static one => one.Name).Where(IsNew).ToArray() is [_, ..] found)
+        List<string>? found = null;
+        var state = new Utf8JsonReader(row.Json.Span, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        state.Read();
+        while (state.Read() && state.TokenType == JsonTokenType.PropertyName)
+        {
+            if (state.GetString()! is var name && !_names.Contains(name))
+            {
+                (found ??= []).Add(name);
+            }
+
+            state.Skip();
+        }
+
+        if (found is not null)
         {
             Use(_description with { Leftovers = [.. _description.Leftovers ?? [], .. found] });
         }
-
-        bool IsNew(string name) => !_names.Contains(name);
     }
 
     private void Use(ClassDescription description)

@@ -25,16 +25,21 @@ internal sealed class CutReader(Plan plan, GroupClient groups, SiloMap silos, IG
     /// <exception cref="NotDoneException">No replica has the cut any more.</exception>
     public async IAsyncEnumerable<byte[]> ReadAsync(GroupId group, string id, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var node = groups[group].Leaders.Known?.Node;
-        for (var part = 0L; ; part++)
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var reading = ReadPartAsync(group, id, part: 0, groups[group].Leaders.Known?.Node, end.Token);
+        try
         {
-            (node, var bytes) = await ReadPartAsync(group, id, part, node, cancellationToken);
-            if (bytes is null)
+            for (var next = 1L; await reading is (var node, { } bytes); next++)
             {
-                yield break;
+                // The replica makes the next part while the caller uses this one.
+                reading = ReadPartAsync(group, id, next, node, end.Token);
+                yield return bytes;
             }
-
-            yield return bytes;
+        }
+        finally
+        {
+            reading.Ignore();
+            await end.CancelAsync();
         }
     }
 

@@ -139,6 +139,26 @@ public sealed class CsvTests : IDisposable
     }
 
     [Fact]
+    public void Export_OfManyRowsAndLongOnes_KeepsTheirOrder_AndGetsAColumnFromTheLastOne()
+    {
+        var names = Enumerable.Range(0, 3000).Select(static at => new string('é', at % 1000 == 500 ? 100_000 : 1 + (at % 97)));
+        string[] lines =
+        [
+            .. names.Select(static (name, at) => $$"""{"key":"k{{at}}","value":{"name":"{{name}}"},"migration":1}"""),
+            """{"key":"last","value":{"name":"x","note":"y"},"migration":1}""",
+        ];
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => $"{line}\n"))));
+        using var csv = new MemoryStream();
+        var told = 0L;
+
+        CsvExport.Write(input, csv, ',', rows => told = rows);
+
+        var imported = Import(csv.ToArray(), Columns).Select(static row => JsonElement.Parse(row));
+        Assert.Equal(lines.Select(static line => JsonElement.Parse(line)), imported, JsonElement.DeepEquals);
+        Assert.Equal(lines.Length, told);
+    }
+
+    [Fact]
     public void Export_ThatKnowsTheClass_MarksOnlyUnclearCells()
     {
         using var input = new MemoryStream([.. """{"key":"a","value":{"name":"12","note":null,"tags":"12"},"migration":1}"""u8]);
