@@ -57,7 +57,9 @@ public sealed class JsonBuilder
     {
         BeginValue();
         _text.Byte((byte)'"');
-        var rest = value.AsSpan();
+
+        // Null must throw, because a user's machine in the log may have passed it.
+        var rest = value.AsSpan(0, value.Length);
         while (rest.IndexOfAny(Escaped) is >= 0 and var at)
         {
             Encoding.UTF8.GetBytes(rest[..at], _text);

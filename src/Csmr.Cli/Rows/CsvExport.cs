@@ -8,7 +8,7 @@ namespace Csmr.Cli.Rows;
 /// <summary>Writes JSON Lines as CSV. Each member of an entity is a column. The value of a store is one.</summary>
 internal static class CsvExport
 {
-    private const int BlockBytes = 64 << 10;
+    private const int BlockBytes = 2 << 20;
 
     private static readonly SearchValues<char> Separators = SearchValues.Create(",;\t|\"\r\n");
 
@@ -20,7 +20,7 @@ internal static class CsvExport
     /// <param name="columns">The members of the class; none if they are not known. Then each unclear cell is marked.</param>
     public static void Write(Stream lines, Stream output, char delimiter, Action<long> written, IEnumerable<ListedColumn>? columns = null)
     {
-        var layout = CsvLayout.Find(Read(lines, static _ => { }), columns ?? []);
+        var layout = CsvLayout.Find(Read(lines).SelectMany(static block => block), columns ?? []);
 
         // Excel needs the mark to take the file for UTF-8.
         var options = new CsvWriterOptions { Separator = delimiter, WriteByteOrderMark = true };
@@ -32,7 +32,14 @@ internal static class CsvExport
         ];
         Array.ForEach(header, name => WriteText(csv, name));
         csv.EndRecord();
-        csv.ParallelWrite(Read(lines, written), (own, line) => WriteRow(own, line, layout));
+
+        // The library limits only the number of lines that wait, and each may have megabytes.
+        var rows = 0L;
+        foreach (var block in Read(lines))
+        {
+            csv.ParallelWrite(block, (own, line) => WriteRow(own, line, layout));
+            written(rows += block.Count);
+        }
     }
 
     private static void WriteRow(CsvWriter csv, ReadOnlyMemory<byte> line, CsvLayout layout)
@@ -72,30 +79,29 @@ internal static class CsvExport
             ? RowFormat.MemberPrefix + name
             : name;
 
-    // Other threads use the lines later, so each block gets a new array.
-    private static IEnumerable<ReadOnlyMemory<byte>> Read(Stream lines, Action<long> read)
+    /// <summary>Lists the lines block by block. The next block overwrites them.</summary>
+    private static IEnumerable<List<ReadOnlyMemory<byte>>> Read(Stream lines)
     {
         lines.Position = 0;
+        var bytes = new byte[BlockBytes];
         var rest = ReadOnlyMemory<byte>.Empty;
-        var count = 0L;
+        var block = new List<ReadOnlyMemory<byte>>();
         while (lines.Position < lines.Length)
         {
-            var block = new byte[Math.Min(Math.Max(BlockBytes, 2 * rest.Length), rest.Length + lines.Length - lines.Position)];
-            rest.CopyTo(block);
-            lines.ReadExactly(block.AsSpan(rest.Length));
-            rest = block;
+            bytes = rest.Length == bytes.Length ? new byte[2 * bytes.Length] : bytes;
+            rest.CopyTo(bytes);
+            rest = bytes.AsMemory(0, rest.Length + lines.Read(bytes.AsSpan(rest.Length)));
             while (rest.Span.IndexOf((byte)'\n') is >= 0 and var end)
             {
-                yield return rest[..end];
+                block.Add(rest[..end]);
                 rest = rest[(end + 1)..];
-                read(++count);
             }
+
+            yield return block;
+            block.Clear();
         }
 
-        if (!rest.IsEmpty)
-        {
-            yield return rest;
-        }
+        yield return rest.IsEmpty ? [] : [rest];
     }
 
     private static void Write(CsvWriter csv, JsonElement owner, string name)

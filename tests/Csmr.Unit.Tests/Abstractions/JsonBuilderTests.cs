@@ -25,6 +25,9 @@ public sealed class JsonBuilderTests
         new JsonBuilder().Text("\0\b\t\n\v\f\r\u001f\"\\/\u007f<é\u2028\ud83d\udd11").ToValue().ToString());
 
     [Fact]
+    public void Text_OfNull_Throws() => Assert.Throws<NullReferenceException>(static () => new JsonBuilder().Text(null!));
+
+    [Fact]
     public void Text_OfAnyText_IsReadBackByAParser() => Gen.String.Sample(static text =>
     {
         var unicode = Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text));

@@ -141,7 +141,7 @@ public sealed class CsvTests : IDisposable
     [Fact]
     public void Export_OfManyRowsAndLongOnes_KeepsTheirOrder_AndGetsAColumnFromTheLastOne()
     {
-        var names = Enumerable.Range(0, 3000).Select(static at => new string('é', at % 1000 == 500 ? 100_000 : 1 + (at % 97)));
+        var names = Enumerable.Range(0, 3000).Select(static at => new string('é', at == 1500 ? 1_200_000 : 1 + (at % 97)));
         string[] lines =
         [
             .. names.Select(static (name, at) => $$"""{"key":"k{{at}}","value":{"name":"{{name}}"},"migration":1}"""),
@@ -156,6 +156,19 @@ public sealed class CsvTests : IDisposable
         var imported = Import(csv.ToArray(), Columns).Select(static row => JsonElement.Parse(row));
         Assert.Equal(lines.Select(static line => JsonElement.Parse(line)), imported, JsonElement.DeepEquals);
         Assert.Equal(lines.Length, told);
+    }
+
+    [Fact]
+    public void Export_OfLargeRows_WritesThemBeforeItReadsMany()
+    {
+        var line = $$"""{"key":"k","value":"{{new string('x', 500_000)}}"}""" + "\n";
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(line, 40))));
+        using var csv = new MemoryStream();
+        var ahead = new List<long>();
+
+        CsvExport.Write(input, csv, ',', _ => ahead.Add(input.Position - csv.Length));
+
+        Assert.InRange(ahead.Max(), 1, 4 << 20);
     }
 
     [Fact]
