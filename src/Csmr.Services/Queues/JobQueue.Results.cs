@@ -5,7 +5,13 @@ namespace Csmr.Services.Queues;
 /// <content>The results of completed jobs.</content>
 internal sealed partial class JobQueue
 {
+    /// <summary>A batch of due calls can drop so many results in each queue.</summary>
+    public const int FewResultsMax = 100;
+
     private const int EarlierResultsMax = 10_000;
+
+    // The leader drops results as they expire. Older ones have gathered while it could not.
+    private const long ResultsLateMs = 1000;
 
     /// <summary>The results, sorted by number.</summary>
     public IEnumerable<JobResult> Results => _state.ListRows(_keys, QueueRow.Result, after: 0).Select(row => FindResult(row.Number)!);
@@ -19,6 +25,10 @@ internal sealed partial class JobQueue
         return Limits is null && Count == 0 && DeadCount == 0
             && !_state.Index.List(ends, SortKey.Begin(ends).Number(nowMs + 1).Finish()).Any();
     }
+
+    /// <summary>Q2: whether the leader's next call may change thousands of rows.</summary>
+    public bool HasLongWork(long nowMs) => _head.Purged != QueueParts.None || _head.BehindAtMs > 0
+        || (_head.ResultEndMs < nowMs - ResultsLateMs && ResultCount > FewResultsMax);
 
     public JobResult? FindResult(long number) =>
         _state.TryRead(_keys.Row(QueueRow.Result, number), out var reader) ? JobResult.Read(number, ref reader) : null;

@@ -24,9 +24,6 @@ internal sealed record QueueHead(QueueLimits? Limits, long Dropped, long LastDea
     /// <summary>The first of the purged parts has no rows up to this number.</summary>
     public long SweptUpTo { get; init; }
 
-    /// <summary>Whether the leader must go on with work that was too much for one call.</summary>
-    public bool HasLongWork => Purged != QueueParts.None || BehindAtMs > 0;
-
     /// <summary>From when the leader has work for the queue; <see cref="long.MaxValue"/> if it has none.</summary>
     public long FirstEndMs => Purged != QueueParts.None ? SweepAtMs
         : BehindAtMs > 0 ? BehindAtMs + 1

@@ -27,6 +27,9 @@ internal sealed class QueueMachine(MachineSettings settings)
     // The token of the latest attempt in some queues, for the figures. No snapshot has it, so no answer may depend on it.
     private OrderedMap<OrdinalKey, long> _lastTokens = new();
 
+    // The queues with long work take turns, so a blocked one holds up no other. No snapshot has this place among them either.
+    private int _longQueuesToPass;
+
     public int Version => State.Level;
 
     /// <summary>Whether it stores the length of leases, and why a job is dead.</summary>
@@ -40,13 +43,30 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IEnumerable<Invocation> FindDue(long nowMs)
     {
+        var toPass = _longQueuesToPass;
+        var passed = new List<string>();
         var longCalls = 0;
+        _longQueuesToPass = 0;
         foreach (var name in State.ListDue(nowMs))
         {
-            if (!Open(name).Head.HasLongWork || ++longCalls <= LongCallsMax)
+            var isLong = Open(name).HasLongWork(nowMs);
+            if (isLong && passed.Count < toPass)
+            {
+                passed.Add(name);
+            }
+            else if (!isLong || ++longCalls <= LongCallsMax)
             {
                 yield return QueueOperations.ToDropResults(name);
             }
+            else
+            {
+                _longQueuesToPass = toPass + LongCallsMax;
+            }
+        }
+
+        foreach (var name in passed.Take(LongCallsMax - longCalls))
+        {
+            yield return QueueOperations.ToDropResults(name);
         }
     }
 

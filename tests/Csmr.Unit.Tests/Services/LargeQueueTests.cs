@@ -162,12 +162,39 @@ public sealed class LargeQueueTests
         Complete(Call("take"), ("value", "1"), ("ttlSeconds", 1));
         _jobs.TimeMs += 1000;
 
-        Assert.Equal(["q0", "q1", "q2", "q3", "q"], _jobs.FindDue().Select(static call => call[0].AsString()));
+        Assert.Equal(["q0", "q1", "q2", "q3", "q"], ListDue());
+        Assert.Equal(["q4", "q", "q0", "q1", "q2"], ListDue());
         Repeat(2, _ => _jobs.Pass(TimeSpan.FromMilliseconds(1)));
         Assert.Equal(0, RowCount);
     }
 
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(3600, QueueMachine.LongCallsMax)]
+    public void Results_ThatHaveGatheredInManyQueues_AreDroppedAFewQueuesAtATime(int seconds, int calls)
+    {
+        foreach (var queue in Enumerable.Range(0, 5).Select(static number => $"q{number}"))
+        {
+            Repeat(JobQueue.FewResultsMax + 1, _ =>
+            {
+                _jobs.Call("enqueue", ("queue", queue), ("body", "1"));
+                var taken = _jobs.Call("take", ("queue", queue));
+                _jobs.Call(
+                    "complete", ("queue", queue), ("job", taken["job"].AsLong()), ("token", taken["token"].AsLong()), ("value", "1"),
+                    ("ttlSeconds", 1));
+            });
+        }
+
+        _jobs.TimeMs += seconds * 1000;
+
+        Assert.Equal(calls, ListDue().Length);
+        Repeat(3, _ => _jobs.Pass(TimeSpan.FromMilliseconds(1)));
+        Assert.Equal(0, RowCount);
+    }
+
     private static void Repeat(int times, Action<int> action) => Enumerable.Range(0, times).ToList().ForEach(action);
+
+    private string[] ListDue() => [.. _jobs.FindDue().Select(static call => call[0].AsString())];
 
     private Answer Call(string operation, params (string, object?)[] arguments) => _jobs.Call(operation, [("queue", "q"), .. arguments]);
 
