@@ -29,6 +29,10 @@ internal sealed class JournalCatchUp(
     private long ReachBytes => Math.Max(
         ReachInStates * storage.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * storage.Options.SnapshotJournalBytes);
 
+    // TB15 can leave only seconds of log behind the tables. Without it, half of the usual size would be there on average.
+    private long KeptBytesMin =>
+        storage.GetStore(group).Tables is null || storage.Disk.HasLittleRoom ? 0 : storage.Options.SnapshotJournalBytes / 2;
+
     /// <summary>Tells the journal what to keep, and the node whether to take old entries.</summary>
     /// <param name="isBusy">Whether the replica executes entries, or takes a snapshot. Without that, a pause would free nothing.</param>
     public void Tick(bool isBusy)
@@ -56,7 +60,7 @@ internal sealed class JournalCatchUp(
 
     private long ChooseKeptBytes() => storage.Disk.IsNearlyFull || storage.Disk.Shortage is not null ? 0
         : node.HasPeerFarBehind ? KeptSnapshotsForPeer * Math.Max(storage.Snapshots.AllBytes, storage.Options.SnapshotJournalBytes)
-        : storage.Snapshots.AllBytes * KeptPercent / 100;
+        : Math.Max(storage.Snapshots.AllBytes * KeptPercent / 100, KeptBytesMin);
 
     private async Task ReadAsync(JournalRead read, long reachBytes)
     {
