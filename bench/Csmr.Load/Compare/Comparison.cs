@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Csmr.Load.Compare.Books;
+using Csmr.Load.Compare.Bulk;
 using Csmr.Load.Compare.Large;
 using Csmr.Load.Compare.Research;
 using Csmr.Load.Compare.Small;
@@ -28,8 +29,8 @@ public sealed class Comparison
     /// <summary>The parts that a quick look leaves out.</summary>
     public static IReadOnlyList<string> LongParts { get; } =
         [
-            "entities", "operations", "transfers", BookFigures.Part, "indexes", "large", "workflows", "composite", .. SmallMachines.Parts,
-            "research", .. UpkeepFigures.Parts,
+            "entities", "operations", "transfers", BookFigures.Part, "indexes", "large", BulkFigures.Part, "workflows", "composite",
+            .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts,
         ];
 
     /// <summary>The parts.</summary>
@@ -105,6 +106,7 @@ public sealed class Comparison
         "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "indexes" => new IndexFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "large" => new LargeFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
+        BulkFigures.Part => new BulkFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),
         "workflows" => new WorkflowFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "composite" => CompositeFigures.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "research" => new ResearchFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),

@@ -3,8 +3,8 @@ using Npgsql;
 
 namespace Csmr.Load.Compare.Systems;
 
-/// <summary>A PostgreSQL with two standbys. A commit waits for the flush of one of them.</summary>
-internal sealed class ReplicatedPostgres : ILoadSystem
+/// <summary>A PostgreSQL with standbys. A commit waits for the flush of one of them, if there are any.</summary>
+internal sealed class ReplicatedPostgres(int standbys = 2) : ILoadSystem
 {
     private static readonly TimeSpan StandbyLimit = TimeSpan.FromMinutes(1);
 
@@ -15,6 +15,9 @@ internal sealed class ReplicatedPostgres : ILoadSystem
     public static TimeSpan WarmUp { get; } = TimeSpan.FromSeconds(4);
 
     public string Name => "PostgreSQL";
+
+    /// <summary>That of the primary.</summary>
+    public string ConnectionString => _servers[0].ConnectionString;
 
     public IReadOnlyList<int> Processes => [.. _servers.SelectMany(static server => server.Processes)];
 
@@ -31,15 +34,28 @@ internal sealed class ReplicatedPostgres : ILoadSystem
     {
         _servers.Add(await PostgresServer.StartAsync(isDurable: true));
         await fill();
-        _servers.Add(await _servers[0].StartStandbyAsync());
-        _servers.Add(await _servers[0].StartStandbyAsync());
-        await AskAsync("alter system set synchronous_standby_names = 'any 1 (*)'");
+        while (_servers.Count <= standbys)
+        {
+            await AddStandbyAsync();
+        }
+
+        await AskAsync($"alter system set synchronous_standby_names = '{(standbys > 0 ? "any 1 (*)" : "")}'");
         await AskAsync("select pg_reload_conf()");
-        var areThere = await Wait.UntilAsync(
-            StandbyLimit,
-            async () => await AskAsync("select count(*) from pg_stat_replication where sync_state = 'quorum'") is 2L,
-            cancellation);
-        HarnessException.Require(areThere, static () => "the standbys of PostgreSQL do not stream");
+        await AwaitStandbysAsync(cancellation);
+    }
+
+    public async Task AddStandbyAsync() => _servers.Add(await _servers[0].StartStandbyAsync());
+
+    /// <summary>Stops and starts all servers. The checkpoint is what a clean stop does.</summary>
+    public async Task RestartAsync()
+    {
+        await AskAsync("checkpoint");
+        await Task.WhenAll(_servers.Select(static server => server.StopAsync()));
+
+        // A standby that misses its primary would wait five seconds.
+        await _servers[0].StartAgainAsync();
+        await Task.WhenAll(_servers.Skip(1).Select(static server => server.StartAgainAsync()));
+        await AwaitStandbysAsync(CancellationToken.None);
     }
 
     /// <summary>Opens a connection that stays until the servers end.</summary>
@@ -68,9 +84,18 @@ internal sealed class ReplicatedPostgres : ILoadSystem
         }
     }
 
+    private async Task AwaitStandbysAsync(CancellationToken cancellation)
+    {
+        var areThere = await Wait.UntilAsync(
+            StandbyLimit,
+            async () => (long?)await AskAsync("select count(*) from pg_stat_replication where sync_state = 'quorum'") == standbys,
+            cancellation);
+        HarnessException.Require(areThere, static () => "the standbys of PostgreSQL do not stream");
+    }
+
     private async Task<NpgsqlConnection> OpenAsync()
     {
-        var connection = new NpgsqlConnection($"{_servers[0].ConnectionString};Pooling=false");
+        var connection = new NpgsqlConnection($"{ConnectionString};Pooling=false");
         await connection.OpenAsync();
         return connection;
     }
