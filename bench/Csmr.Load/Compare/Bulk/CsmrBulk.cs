@@ -61,7 +61,7 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
         await RestartAsync(OrderBuild.Migrated);
         await AwaitAnswerAsync("list-order", new { limit = 1 }, static page => $"{page}".Contains("cents", StringComparison.Ordinal));
         var isDone = await Wait.UntilAsync(Limit, async () =>
-            !(await Http.GetStringAsync(new Uri("/v1/upgrade", UriKind.Relative))).Contains("\"left\"", StringComparison.Ordinal));
+            !(await Http.GetStringAsync(new Uri("/v1/upgrade", UriKind.Relative))).Contains(" left", StringComparison.Ordinal));
         HarnessException.Require(isDone, static () => "the migration does not end");
     }
 
