@@ -57,15 +57,19 @@ internal sealed class LeaderHandOver(
 
     private bool Try(ReplicaId? successor)
     {
-        var isLeading = false;
+        var mustWait = false;
         step(node =>
         {
-            isLeading = successor is null ? Leads(node) : node.Status.Role == NodeRole.Leader;
-            if (isLeading)
+            if (successor is null ? Leads(node) : node.Status.Role == NodeRole.Leader)
             {
                 node.HandOver(successor);
+                mustWait = !IsLastToStop(node) || pending.Bytes > 0;
             }
         });
-        return isLeading;
+        return mustWait;
     }
+
+    // No successor will come, so it only answers the calls that it has taken.
+    private bool IsLastToStop(ILogNode node) => local.IsStopping
+        && (local.HasAllNodes || node.Configuration.Members.All(member => member.Id == node.Options.Self || member.IsWitness));
 }
