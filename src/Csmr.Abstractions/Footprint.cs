@@ -53,6 +53,8 @@ public readonly record struct FootprintItem(string From, string? To, bool IsWrit
 /// <summary>The state that an operation reads and writes, computed from the invocation alone. Immutable.</summary>
 public sealed class Footprint
 {
+    private const int FewItemsMax = 16;
+
     private readonly FootprintItem[] _items;
 
     private Footprint(bool isEverything, FootprintItem[] items) => (IsEverything, _items) = (isEverything, items);
@@ -68,6 +70,9 @@ public sealed class Footprint
 
     /// <summary>The keys and ranges; empty for everything and for nothing.</summary>
     public ReadOnlySpan<FootprintItem> Items => _items;
+
+    // Each of an import's thousand steps is compared with the footprint of all, and is one of its items.
+    private HashSet<FootprintItem> ItemSet => field ??= [.. _items];
 
     /// <summary>Creates the footprint of an operation that reads one key.</summary>
     /// <param name="key">The key.</param>
@@ -96,7 +101,8 @@ public sealed class Footprint
 
         foreach (var theirs in other._items)
         {
-            if (!Array.Exists(_items, mine => mine.Covers(theirs)))
+            var isItem = _items.Length > FewItemsMax && theirs.To is null && ItemSet.Contains(theirs);
+            if (!isItem && !Array.Exists(_items, mine => mine.Covers(theirs)))
             {
                 return false;
             }

@@ -36,6 +36,9 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     private readonly StepEnd?[] _ends = new StepEnd?[program.Steps.Count];
     private bool? _isKept;
 
+    // The step that was next at the last question. All earlier steps of its group have ended.
+    private (int Group, int Step) _last;
+
     /// <summary>The program.</summary>
     public CompositeProgram Program { get; } = program;
 
@@ -60,10 +63,11 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     /// <returns>Whether there is a step.</returns>
     public bool TryNext(int group, out StepTurn turn)
     {
-        for (var i = 0; i < _ends.Length; i++)
+        for (var i = group == _last.Group ? _last.Step : 0; i < _ends.Length; i++)
         {
             if (Program.Steps[i].Group == group && _ends[i] is null)
             {
+                _last = (group, i);
                 return _isKept is null && Program.IsUndoable && !Program.IsFirstPhase(i) ? None(out turn) : TryDecide(i, out turn);
             }
         }

@@ -11,7 +11,7 @@ internal static class MigrationOrder
     /// <summary>Returns sentences with the advice; null if each migration finds what it reads.</summary>
     /// <param name="open">The migrations that the state needs.</param>
     /// <param name="state">The state.</param>
-    public static string? FindEarlyRead(MigrationUse[] open, JsonElement state) => (
+    public static string? FindEarlyRead(MigrationUse[] open, JsonElement state) => open.Length < 2 ? null : (
         from reader in open.Index().SkipLast(1)
         from field in reader.Item.Fields
         where !state.TryGetProperty(field.Name, out _) && reader.Item.Has(field, "ldfld")

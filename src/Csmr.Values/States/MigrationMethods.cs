@@ -91,7 +91,13 @@ internal sealed class MigrationMethods
     public (byte[] Others, Action<object> Run) Prepare(string key, ReadOnlySpan<byte> json, MemberReader read)
     {
         var open = After(StateMarks.ReadMigration(json));
-        var state = JsonElement.Parse(StateMarks.Remove(json));
+        var own = StateMarks.Remove(json);
+        if (open.Length == 0)
+        {
+            return (own.ToArray(), static _ => { });
+        }
+
+        var state = JsonElement.Parse(own);
         var calls = Array.ConvertAll(open, migration => (migration.Method, Arguments: Bind(migration, key, state, read)));
         return (WriteWithout(state, [.. open.SelectMany(static one => one.Taken)]), Run);
 
@@ -137,7 +143,8 @@ internal sealed class MigrationMethods
 
     private static byte[] WriteWithout(JsonElement state, string[] taken)
     {
-        var json = new ArrayBufferWriter<byte>();
+        // The writer would add 4 KiB to a buffer that is nearly full.
+        var json = new ArrayBufferWriter<byte>(JsonMarshal.GetRawUtf8Value(state).Length + 256);
         using (var writer = new Utf8JsonWriter(json, Unescaped))
         {
             writer.WriteStartObject();

@@ -13,6 +13,10 @@ public sealed class FootprintTests
     private static readonly Gen<Footprint> Footprints =
         Gen.OneOf(Gen.Const(Footprint.Everything), Gen.Const(Footprint.None), Items.Array[0, 3].Select(static items => Footprint.Of(items)));
 
+    [Fact]
+    public void Covers_WithManyItems_IsThatOfAnyOneItem() => Gen.Select(Items.Array[1, 40], Items).Sample(static (mine, theirs) =>
+        Footprint.Of(mine).Covers(Footprint.Of(theirs)) == Array.Exists(mine, item => item.Covers(theirs)));
+
     // "r a": reads a; "w a-c": writes from a up to c, not included; "a-" has an open end; "*": everything; "": nothing.
     [Theory]
     [InlineData("r a", "r a", false)]
