@@ -55,7 +55,7 @@ internal sealed class ReplicaStorage
         };
         _snapshots.NotePlace();
         Room = new ReplicaRoom(node, shared.Silo, peers, () => _snapshots.Room, clock);
-        Transfer = new SnapshotTransfer(group, shared, reports, peers, step, _snapshots.Request) { MaySend = maySend };
+        Transfer = new SnapshotTransfer(group, shared, reports, peers, step, _snapshots.Request, clock) { MaySend = maySend };
     }
 
     public ReplicaRoom Room { get; }

@@ -89,7 +89,7 @@ public sealed class SnapshotTransferTests
     private static SnapshotTransfer TransferInto(FastStore store, Action<Action<PaxosNode>> step)
     {
         var (storage, reports) = StorageOf(store, new ReplicaOptions());
-        return new(Plans.Store().Groups[0], storage, reports, peers: null!, step, static _ => false);
+        return new(Plans.Store().Groups[0], storage, reports, peers: null!, step, static _ => false, TimeProvider.System);
     }
 
     private static (LocalStorage Storage, ReplicaReports Reports) StorageOf(FastStore store, ReplicaOptions options)

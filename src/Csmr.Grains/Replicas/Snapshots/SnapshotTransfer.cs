@@ -14,12 +14,10 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// <param name="request">Requests a snapshot that contains a slot, for a peer. Returns whether the peer should wait.</param>
 internal sealed class SnapshotTransfer(
     GroupPlan group, LocalStorage storage, ReplicaReports reports, PeerLinks peers, Action<Action<ILogNode>> step,
-    Func<Slot, bool> request)
+    Func<Slot, bool> request, TimeProvider clock)
 {
-    /// <summary>The largest size of a part. One part is in flight at a time.</summary>
-    private const int PartBytesMax = 256 << 10;
-
     private readonly ISnapshotStore _store = storage.GetStore(group).Files;
+    private readonly PartSizes _sizes = new(clock);
     private Task _writing = Task.CompletedTask;
     private IIncomingSnapshot? _incoming;
     private Slot _incomingSlot;
@@ -46,8 +44,9 @@ internal sealed class SnapshotTransfer(
     /// <param name="store">The snapshots.</param>
     /// <param name="group">The group.</param>
     /// <param name="ask">The request.</param>
+    /// <param name="bytesMax">The largest size of the part.</param>
     /// <returns>The part; an empty one at slot 0 if there is no snapshot.</returns>
-    internal static SnapshotPart Read(ISnapshotStore store, GroupId group, SnapshotAsk ask)
+    internal static SnapshotPart Read(ISnapshotStore store, GroupId group, SnapshotAsk ask, int bytesMax = PartSizes.BytesMin)
     {
         var same = ask.Slot > Slot.None ? store.Find(group, ask.Slot) : null;
         if ((same ?? store.Find(group)) is not { } snapshot || snapshot.Slot < ask.AtLeast)
@@ -56,7 +55,7 @@ internal sealed class SnapshotTransfer(
         }
 
         var offset = same is null ? 0 : ask.Offset;
-        var bytes = store.ReadPart(group, snapshot.Slot, offset, PartBytesMax);
+        var bytes = store.ReadPart(group, snapshot.Slot, offset, bytesMax);
         return bytes.IsEmpty ? SnapshotPart.None : new SnapshotPart(snapshot.Slot, snapshot.FileBytes, offset, bytes);
     }
 
@@ -64,7 +63,8 @@ internal sealed class SnapshotTransfer(
     {
         try
         {
-            var part = await LongWork.RunAsync(() => Read(_store, group.Id, read.Ask));
+            var bytes = _sizes.Choose(read.Ask.Offset);
+            var part = await LongWork.RunAsync(() => Read(_store, group.Id, read.Ask, bytes));
             var isComing = part.Slot == Slot.None && request(read.Ask.AtLeast);
             peers.Send(new Envelope(read.To, isComing ? SnapshotPart.Coming : MaySend(part.Slot) ? part : SnapshotPart.None));
         }
