@@ -59,7 +59,10 @@ internal sealed record CsvLayout(string[]? Members, string[] Own, CsvMark[] Mark
             if (_own.Contains("migration"))
             {
                 NoteState(row.GetProperty("value"u8));
-                _described.AddRange(row.TryGetProperty("class"u8, out var text) ? CheckpointRows.ListMembers(text.ToString()) ?? [] : []);
+                if (row.TryGetProperty("class"u8, out var text))
+                {
+                    _described.AddRange(CheckpointRows.ListMembers(text.ToString()) ?? []);
+                }
             }
 
             _rows++;
