@@ -11,6 +11,7 @@ namespace Csmr.Grains.Hosting;
 public sealed class EmbeddedCluster
 {
     private readonly EmbeddedMembershipTable _table = new();
+    private readonly SignOffTurns _turns = new();
 
     /// <summary>Lets a silo use this membership.</summary>
     /// <param name="silo">The silo's builder.</param>
@@ -18,6 +19,7 @@ public sealed class EmbeddedCluster
     {
         silo.Services.AddSingleton<IMembershipTable>(_table);
         silo.Services.AddSingleton<IGatewayListProvider>(_table);
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(_turns);
 
         // All silos end with the process. So a silo that does not answer is busy, not dead.
         silo.ConfigureCsmrMembership(static tuning => (tuning.ProbeTimeoutMs, tuning.MissedProbesMax) = (5_000, 10));
