@@ -108,8 +108,8 @@ internal sealed record ServerOptions
     public string DataDirectory { get; init; } = "data";
 
     [Flag("snapshot-journal-mib", "MIB", Min = 1, Max = 1 << 20)]
-    [Description("The log that a replica keeps, at least, before it writes a snapshot: {range} MiB. More makes snapshots rarer and "
-        + "restarts slower")]
+    [Description("The log that a replica keeps before it writes a snapshot: {range} MiB. More makes snapshots rarer and "
+        + "restarts slower. A replica on disk may write one earlier")]
     public int SnapshotJournalMib { get; init; } = DefaultSnapshotJournalMib;
 
     [Flag("snapshot-journal-percent", "PERCENT", Min = 1, Max = 1000)]
