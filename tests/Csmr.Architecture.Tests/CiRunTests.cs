@@ -6,8 +6,8 @@ namespace Csmr.Architecture.Tests;
 public sealed class CiRunTests
 {
     private const string First = "lint chaos console defects seeds system upgrade";
-    private const string Second = "lint packages seeds silos site surroundings system";
-    private const string Third = "lint clients memory pods seeds system";
+    private const string Second = "lint packages pods seeds silos site surroundings system";
+    private const string Third = "lint clients memory seeds system";
     private const string All = "lint chaos clients console defects memory packages pods seeds silos site surroundings system upgrade";
 
     private const string Script = """
@@ -27,7 +27,7 @@ public sealed class CiRunTests
     [InlineData("2030-01-01", "", "", First)]
     [InlineData("2030-01-02", "", "", Second)]
     [InlineData("2030-01-03", "", "", Third)]
-    [InlineData("2030-01-02", "CI-Jobs: chaos, upgrade", "", "lint chaos packages seeds silos site surroundings system upgrade")]
+    [InlineData("2030-01-02", "CI-Jobs: chaos, upgrade", "", "lint chaos packages pods seeds silos site surroundings system upgrade")]
     [InlineData("2030-01-01", "CI-Jobs: all", "", All)]
     [InlineData("2030-01-02", "", "--all", All)]
     public async Task Run_ChoosesJobsAndSeedsByTheCommit(string day, string trailer, string flag, string jobs)
