@@ -39,7 +39,9 @@ internal sealed class ClassGroups(ServerOptions options, IReadOnlyDictionary<str
         }
 
         var classes = plan.Shards.Where(static shard => shard.Definition.IsEntity).Select(static shard => shard.Id.Name);
-        return plan with { AssumedShards = [.. classes.Except(_stored.Keys)], AssumesAll = _stored.Count == 0 };
+
+        // A server that has learned groups has heard one with data. So it does not stop at one that still guesses.
+        return plan with { AssumedShards = [.. classes.Except(_stored.Keys)], AssumesAll = _stored.Count == 0 && learned.Count == 0 };
     }
 
     /// <summary>Warns of each class that asks for another group than the one with its data.</summary>

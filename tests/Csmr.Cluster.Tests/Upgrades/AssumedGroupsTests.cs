@@ -132,6 +132,17 @@ public sealed class AssumedGroupsTests
     }
 
     [Fact]
+    public void Server_ThatHasLearnedItsGroups_IsAheadOfOneThatStillGuesses()
+    {
+        const string Learned = "buyer=buyer seller=seller";
+        var classes = new ClassGroups(new ServerOptions { Role = ServerRole.Gateway }, Parse(Learned));
+        var learner = new AssumedGroups(classes.MarkAssumed(PlanOf(Both, Learned)), "n1");
+
+        Assert.Equal(Yielding.OtherSilo, learner.Compare(new Server("gateway", "").Hello, "gateway"));
+        Assert.Equal(Yielding.ThisSilo, learner.Compare(new Server("n3", "buyer=entities").Hello, "n3"));
+    }
+
+    [Fact]
     public void Servers_ThatStoreAClassInDifferentGroups_HaveAConflict()
     {
         var one = new Server("n1", "buyer=buyer");
