@@ -63,6 +63,9 @@ public sealed class ClusterServer : IAsyncDisposable
     /// <summary>How often its process ended without having been asked to.</summary>
     public int UnaskedExits { get; private set; }
 
+    /// <summary>The exit code and the last lines of the last such process; null if there was none.</summary>
+    public string? LastUnaskedExit { get; private set; }
+
     /// <summary>Starts a process unless one runs, and keeps one running from now on.</summary>
     public Task StartAsync() => InTurnAsync(async () =>
     {
@@ -174,7 +177,8 @@ public sealed class ClusterServer : IAsyncDisposable
                 }
 
                 UnaskedExits++;
-                _cluster.Options.Log($"{Name} ended by itself with code {Process!.ExitCode} and is started again; its last lines:\n{Process.Tail}");
+                LastUnaskedExit = $"{Name} ended by itself with code {Process!.ExitCode} and is started again; its last lines:\n{Process.Tail}";
+                _cluster.Options.Log(LastUnaskedExit);
                 await StartProcessAsync();
             });
         }

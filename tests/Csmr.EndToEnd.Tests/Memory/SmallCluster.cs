@@ -175,7 +175,9 @@ internal sealed class SmallCluster : IAsyncDisposable
         foreach (var server in _cluster.Servers.Members.Where(static server => server.IsWanted))
         {
             var lines = server.Process!.Output.Split('\n').Where(static line => Stops.Any(line.Contains)).Take(5);
-            Assert.True(server.IsRunning && server.UnaskedExits == 0 && !lines.Any(), $"{server.Name}: {string.Join('\n', lines)}");
+            Assert.True(server.UnaskedExits == 0, server.LastUnaskedExit);
+            Assert.True(server.IsRunning, $"{server.Name} has ended:\n{server.Process.Tail}");
+            Assert.False(lines.Any(), $"{server.Name}: {string.Join('\n', lines)}");
         }
     }
 
