@@ -256,6 +256,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
             var address = PortReservation.GetListeningAddress(Settings.Advertised);
             (options.SiloListeningEndpoint, options.GatewayListeningEndpoint) = (new IPEndPoint(address, Settings.SiloPort), new IPEndPoint(address, Settings.GatewayPort));
         });
+        ClientListener.Use(silo.Services);
         QuickStart.Use(silo.Services, Settings);
         Settings.Clustering(silo);
         if (Settings.SiloTlsDirectory is { } directory)
