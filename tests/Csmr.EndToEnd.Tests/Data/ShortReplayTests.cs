@@ -5,7 +5,7 @@ using Csmr.Harness;
 
 namespace Csmr.EndToEnd.Tests.Data;
 
-/// <summary>TB15 and TB8 with real servers.</summary>
+/// <summary>TB15, TB8 and S11 with real servers.</summary>
 [Trait("Long", "system")]
 public sealed class ShortReplayTests
 {
@@ -65,6 +65,22 @@ public sealed class ShortReplayTests
 
         Assert.True(isBack, cluster.Servers.Tails());
         Assert.Equal(before, await File.ReadAllTextAsync(tables, Cancellation));
+    }
+
+    [Fact]
+    public async Task ReplicaInMemory_TakesASnapshot_WhenSlowEntriesAreOver()
+    {
+        await using var cluster = await DataCluster.StartAsync(Manifest, Source, static options => options.SnapshotJournalMib = 64);
+
+        // A replica on disk does not wait for a pause, so it shows when the entries have taken long enough. Each server has its own speed.
+        var slot = await GrindUntilSnapshotsAsync(cluster, "n1");
+        await GrindUntilSnapshotsAsync(cluster, "n1");
+        await GrindUntilSnapshotsAsync(cluster, "n1");
+        var hasSnapshot = await Wait.SparinglyAsync(
+            DataCluster.Limit, async () => await ReadAsync(cluster, "n3", "snapshotSlot") > slot, Cancellation);
+
+        Assert.True(hasSnapshot, cluster.Servers.Tails());
+        Assert.False(Directory.Exists(Path.Combine(cluster.Servers["n3"].Directory, "tables", "mills")));
     }
 
     /// <summary>Returns the slot that the snapshots of all these nodes have passed.</summary>

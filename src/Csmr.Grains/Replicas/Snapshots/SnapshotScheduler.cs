@@ -48,6 +48,7 @@ internal sealed class SnapshotScheduler(
     private readonly ReplicaStore _store = storage.GetStore(group);
     private readonly ReplicaMemory _memory = storage.GetMemory(group);
     private readonly TableSnapshots _tables = new(node, group, storage, reports, clock);
+    private readonly ReplayBudget _replay = new(clock);
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
     private long _ticks;
     private bool _hasTaken;
@@ -91,6 +92,9 @@ internal sealed class SnapshotScheduler(
 
     private bool IsRequested => _requested > Slot.None && _tables.MayCopy;
 
+    // S11: such a snapshot writes the whole state, so it waits for a time in which it holds up few calls.
+    private bool MayShortenReplay => _replay is { IsSpent: true, IsQuiet: true } && Disk is { HasLittleRoom: false };
+
     private ServerDisk? Disk => group.Durability == Durability.Memory ? null : storage.Disk;
 
     /// <summary>
@@ -130,7 +134,8 @@ internal sealed class SnapshotScheduler(
         var stored = _store.FindNewest();
         var newest = stored?.Slot ?? Slot.None;
         DropErased(stored);
-        _tables.Tick(execution, hasExecuted: execution.AppliedUpTo > newest.Number);
+        _replay.NoteExecuted(execution.ExecutedTime);
+        _tables.Tick(execution, hasExecuted: execution.AppliedUpTo > newest.Number, _replay.IsSpent);
         _requested = _requested <= _store.Files.Find(group.Id)?.Slot || _tables.HasNoRequest ? Slot.None : _requested;
         var size = MeasureState(stored);
         Estimate?.Update(size.Snapshot);
@@ -153,8 +158,8 @@ internal sealed class SnapshotScheduler(
 
         // A snapshot frees the room of the log, and shows what deletions have freed.
         var hasGrown = (IsLoadedWhole && size.NeedsSnapshot) || size.Growth >= Disk?.GrowthBytesMax || Estimate?.NeedsSnapshot == true;
-        var needsRoom = entries > 0 && (hasGrown || (Room.NeedsSnapshots && _nextWhileFull.IsOver));
-        var isAwaited = IsRequested || Builds is { AwaitsSnapshot: true } || needsRoom || _tables.IsDue || newest < execution.RaisedAt;
+        var isUseful = entries > 0 && (hasGrown || (Room.NeedsSnapshots && _nextWhileFull.IsOver) || MayShortenReplay);
+        var isAwaited = IsRequested || Builds is { AwaitsSnapshot: true } || isUseful || _tables.IsDue || newest < execution.RaisedAt;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (_isWanted)
         {
@@ -234,6 +239,7 @@ internal sealed class SnapshotScheduler(
         var estimateMark = Estimate?.Mark ?? default;
         try
         {
+            _replay.BeginSnapshot();
             var tables = await _tables.OpenAsync();
             var mark = tables?.Mark ?? 0;
             var capture = tables is null ? executor?.CaptureAsync() : executor?.CaptureHeadAsync();
@@ -246,9 +252,11 @@ internal sealed class SnapshotScheduler(
                 return;
             }
 
+            var capturedAt = clock.GetTimestamp();
             var saved = tables is null
                 ? await _store.Files.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write, IsLoadedWhole)
                 : await _tables.SaveAsync(tables, captured!.Head!, mark);
+            _replay.EndSnapshot(clock.GetElapsedTime(capturedAt));
             if (tables is not null && IsRequested && slot >= _requested)
             {
                 _tables.Copy(view!);

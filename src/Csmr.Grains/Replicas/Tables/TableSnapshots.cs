@@ -20,7 +20,6 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     private readonly ReplicaStore _store = storage.GetStore(group);
     private readonly ReplicaMemory _memory = storage.GetMemory(group);
-    private readonly ReplayBudget _replay = new();
     private Deadline _nextCopy;
     private Deadline _nextRelease;
     private Deadline _nextTidy;
@@ -51,18 +50,18 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     /// <summary>Looks at the tables.</summary>
     /// <param name="hasExecuted">Whether the replica has executed entries since its last snapshot.</param>
+    /// <param name="isReplayLong">TB15: whether a start would take long to execute them.</param>
     /// <exception cref="TablesException">TB5: another thread has failed to read them.</exception>
-    public void Tick(ExecutionQueue execution, bool hasExecuted)
+    public void Tick(ExecutionQueue execution, bool hasExecuted, bool isReplayLong)
     {
         NotePlace();
-        _replay.NoteExecuted(execution.ExecutedTime);
         if (_store.Tables is { } tables)
         {
             tables.RequireIntact();
             storage.Tables.Note(group.Id, hasExecuted ? execution.ChangedBytes ?? 0 : 0, isOnDisk: true);
             _isMoving = false;
             var hasDeleted = tables.HasSlowChanges || tables.Catalog?.IsMuchLargerThan(execution.RowBytes) == true;
-            var isOutdated = hasExecuted && (hasDeleted || _replay.IsSpent);
+            var isOutdated = hasExecuted && (hasDeleted || isReplayLong);
             IsDue = tables.Catalog is null || tables.AwaitsSnapshot || isOutdated || storage.Tables.MustWriteChanges(group.Id);
             _store.CompactSlowRange(tables);
             ReleaseFiles(tables.Catalog);
@@ -95,7 +94,6 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
     /// <summary>Opens the tables for a snapshot; null if that must be a file.</summary>
     public async Task<ReplicaTables?> OpenAsync()
     {
-        _replay.BeginSnapshot();
         if (!_isMoving)
         {
             return _store.Tables;
@@ -114,9 +112,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalStorag
 
     public async Task<StoredSnapshot> SaveAsync(ReplicaTables tables, MachineView head, long mark)
     {
-        var begun = clock.GetTimestamp();
         var saved = await LongWork.RunAsync(() => _store.Save(tables, head, mark));
-        _replay.EndSnapshot(clock.GetElapsedTime(begun));
         _memory.DropFrozen();
         return saved;
     }
