@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 
 namespace Csmr.Administration.Status;
 
-/// <summary>The members of a service's entities; null for a store, whose values are any JSON.</summary>
-public sealed record ColumnsAnswer([property: JsonRequired] string Service, IReadOnlyList<ListedColumn>? Columns);
+/// <summary><c>Columns</c> are the members of a service's entities; null for a store, whose values are any JSON.</summary>
+public sealed record ColumnsAnswer([property: JsonRequired] string Service, IReadOnlyList<ListedColumn>? Columns, int Partitions = 1);
 
 /// <summary>
 /// <c>Before</c> is the number of the migration that takes it; null for a member of the class. <c>Type</c> is the name of its type in .NET,

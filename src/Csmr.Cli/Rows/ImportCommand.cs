@@ -138,7 +138,7 @@ internal sealed class ImportCommand(Screen screen)
         }
 
         var hash = file.ComputeHash();
-        var progress = ImportProgress.Load(progressPath) ?? new ImportProgress(hash, options);
+        var progress = ImportProgress.Load(progressPath) ?? ImportProgress.Begin(hash, options, described.Partitions);
         var done = progress.Stored + progress.Bad;
         if (progress.Hash != hash || progress.Options != options)
         {

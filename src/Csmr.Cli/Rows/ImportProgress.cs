@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Administration.Status;
 
 namespace Csmr.Cli.Rows;
 
@@ -41,12 +42,21 @@ internal sealed record ImportOptions(string Url, string Service, bool IsCsv, boo
 /// <param name="Options">The options.</param>
 internal sealed record ImportProgress(string Hash, ImportOptions Options)
 {
+    // The other calls of a group wait while it stores its rows of a request.
+    private const int RowsOfAPartition = 250;
+
+    /// <summary>The most rows of a request.</summary>
+    public int RowsAtOnce { get; init; } = ImportRequest.RowsMax;
+
     /// <summary>The idempotency key of the next request. So a request whose answer was lost is not executed again.</summary>
     public string NextKey { get; init; } = NewKey();
 
     public long Stored { get; init; }
 
     public long Bad { get; init; }
+
+    public static ImportProgress Begin(string hash, ImportOptions options, int partitions) =>
+        new(hash, options) { RowsAtOnce = Math.Min(partitions * RowsOfAPartition, ImportRequest.RowsMax) };
 
     public static string NewKey() => $"import-{Guid.NewGuid():N}";
 

@@ -8,8 +8,8 @@ using Csmr.Cli.Commands;
 namespace Csmr.Cli.Rows;
 
 /// <summary>
-/// Sends the rows of a file, one request at a time. The file alone decides the rows of each request, so a resumed import repeats the open
-/// request exactly.
+/// Sends the rows of a file, one request at a time. The file and the progress decide the rows of each request, so a resumed import repeats
+/// the open request exactly.
 /// </summary>
 internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress progress, string progressPath)
 {
@@ -52,7 +52,7 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
     private async Task<(GatewayAnswer Failure, long Line)?> StoreAllAsync(
         IEnumerable<FileRow> rows, ProgressBar bar, CancellationToken cancellation)
     {
-        using var batches = Batch(rows, done: _progress.Stored + _progress.Bad).GetEnumerator();
+        using var batches = Batch(rows, _progress.RowsAtOnce, done: _progress.Stored + _progress.Bad).GetEnumerator();
         for (var hasNext = batches.MoveNext(); hasNext;)
         {
             // The next rows are read while the cluster stores these.
@@ -72,7 +72,7 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         return null;
     }
 
-    private static IEnumerable<List<FileRow>> Batch(IEnumerable<FileRow> rows, long done)
+    private static IEnumerable<List<FileRow>> Batch(IEnumerable<FileRow> rows, int rowsMax, long done)
     {
         var batch = new List<FileRow>();
         var bytes = 0;
@@ -80,7 +80,7 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         {
             batch.Add(row.Json?.Length > RowBytesMax ? new FileRow(row.Line, null, $"The row has more than {RowBytesMax} bytes.") : row);
             bytes += batch[^1].Json?.Length ?? 0;
-            if (batch.Count == ImportRequest.RowsMax || bytes >= RequestBytes)
+            if (batch.Count == rowsMax || bytes >= RequestBytes)
             {
                 yield return batch;
                 batch = [];

@@ -15,10 +15,12 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <inheritdoc cref="IClusterRows"/>
 internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobList jobs, CallRunner calls) : IClusterRows
 {
-    public ColumnsAnswer Describe(string service) => new(
-        service,
-        Find(service).Store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before, one.Type))
-            .ToArray());
+    public ColumnsAnswer Describe(string service)
+    {
+        var (shards, store) = Find(service);
+        var columns = store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before, one.Type));
+        return new ColumnsAnswer(service, columns?.ToArray(), shards.Length);
+    }
 
     // It is a checkpoint that no disk keeps.
     public async Task ExportAsync(string service, Func<ReadOnlyMemory<byte>, Task> write)
