@@ -26,6 +26,13 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
                 await using var theirs = await PostgresBulk.StartAsync(replicas, folder.Path, cancellation);
                 await MeasureAsync(ours, theirs, folder, rows, replicas);
             }
+
+            if (rows < RowsMax)
+            {
+                await using var cluster = await CsmrBulk.StartAsync(replicas: 3, builds, folder.Path, cancellation);
+                var writes = new WritesBesideBulk(cluster, NameSetting(rows, replicas: 3), Note, cancellation);
+                await writes.MeasureAsync(folder.Sub("in.csv"), folder.Sub("ours.csv"));
+            }
         }
     }
 
@@ -42,6 +49,8 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
         }
     }
 
+    private static string NameSetting(int rows, int replicas) => FormattableString.Invariant($"{rows:N0} orders, replicas: {replicas}");
+
     private static async Task<double> TimeAsync(Func<Task> work)
     {
         var watch = Stopwatch.StartNew();
@@ -51,7 +60,7 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
 
     private async Task MeasureAsync(CsmrBulk ours, PostgresBulk theirs, TemporaryDirectory folder, int rows, int replicas)
     {
-        var setting = FormattableString.Invariant($"{rows:N0} orders, replicas: {replicas}");
+        var setting = NameSetting(rows, replicas);
         await CompareAsync("import of a CSV", system => system.ImportAsync(folder.Sub("in.csv")));
         await CompareAsync("export of a CSV", system => system.ExportAsync(folder.Sub(system == ours ? "ours.csv" : "theirs.csv")));
         var exported = await File.ReadLinesAsync(folder.Sub("ours.csv"), cancellation).CountAsync(cancellation);
@@ -59,8 +68,11 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
         await CompareAsync("checkpoint", static system => system.MakeCheckpointAsync());
         await CompareAsync("restore", static system => system.RestoreAsync());
         await CompareAsync("stop and start", static system => system.RestartAsync());
+        await CompareAsync("the first copy of a projection", system => system.ProjectAsync(theirs.ConnectionString, rows));
+        await ours.StopAsync();
         await CompareAsync("a new index, with the start of its build", static async system =>
             HarnessException.Require(await system.AddIndexAsync("c7") == OrdersOfACustomer, static () => "the index lacks orders"));
+        await ours.StopAsync();
         await CompareAsync("a migration, with the start of its build", static system => system.MigrateAsync());
         if (replicas > 1)
         {

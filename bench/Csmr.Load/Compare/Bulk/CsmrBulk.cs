@@ -34,6 +34,7 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
                 nodes: [{{string.Join(", ", nodes)}}]
                 services:
                   orders: {machine: order, f: {{replicas / 2}} }
+                changes: [orders]
                 expose: [orders]
                 """,
         };
@@ -42,23 +43,53 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
 
     public Task ImportAsync(string csv) => RunAsync("import", "orders", csv);
 
+    public Task ReplaceAsync(string csv) => RunAsync("import", "orders", csv, "--replace");
+
+    public async Task PlaceAsync(string key)
+    {
+        using var response = await Http.PostAsJsonAsync("/v1/place", new { key, customer = "writer" });
+        response.EnsureSuccessStatusCode();
+    }
+
+    public Task ProjectAsync(string postgres, int rows) => OrderProjection.CopyAsync(cluster.Gateways[0].Url!, postgres, rows, Limit);
+
     public Task ExportAsync(string csv) => RunAsync("export", "orders", csv);
 
     public Task MakeCheckpointAsync() => RunAsync("checkpoint", "create", "all");
 
     public Task RestoreAsync() => RunAsync("checkpoint", "restore", "all", "--yes");
 
-    public Task RestartAsync() => RestartAsync(build: null);
+    public async Task RestartAsync()
+    {
+        await StopAsync();
+        await StartAsync(OrderBuild.First);
+    }
+
+    /// <summary>The methods that need another build begin after this.</summary>
+    public Task StopAsync() => Task.WhenAll(cluster.Members.Select(static server => server.TerminateAsync()));
+
+    /// <summary>Starts all servers, and waits for their first answer.</summary>
+    public async Task StartAsync(OrderBuild build)
+    {
+        File.Copy(builds.Find(build), assembly, overwrite: true);
+        await Task.WhenAll(cluster.Members.Select(static server => server.StartAsync()));
+        await AwaitAnswerAsync("list-order", new { limit = 1 }, static _ => true);
+    }
 
     public async Task<long> AddIndexAsync(string customer)
     {
-        await RestartAsync(OrderBuild.Indexed);
+        await StartAsync(OrderBuild.Indexed);
         return (await AwaitAnswerAsync("count-order-by-customer", new { customer }, static _ => true)).GetProperty("result").GetInt64();
     }
 
     public async Task MigrateAsync()
     {
-        await RestartAsync(OrderBuild.Migrated);
+        await StartAsync(OrderBuild.Migrated);
+        await AwaitMigrationAsync();
+    }
+
+    public async Task AwaitMigrationAsync()
+    {
         await AwaitAnswerAsync("list-order", new { limit = 1 }, static page => $"{page}".Contains("cents", StringComparison.Ordinal));
         var isDone = await Wait.UntilAsync(Limit, async () =>
             !(await Http.GetStringAsync(new Uri("/v1/upgrade", UriKind.Relative))).Contains(" left", StringComparison.Ordinal));
@@ -82,18 +113,6 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
     }
 
     public ValueTask DisposeAsync() => cluster.DisposeAsync();
-
-    private async Task RestartAsync(OrderBuild? build)
-    {
-        await Task.WhenAll(cluster.Members.Select(static server => server.TerminateAsync()));
-        if (build is { } next)
-        {
-            File.Copy(builds.Find(next), assembly, overwrite: true);
-        }
-
-        await Task.WhenAll(cluster.Members.Select(static server => server.StartAsync()));
-        await AwaitAnswerAsync("list-order", new { limit = 1 }, static _ => true);
-    }
 
     private async Task<JsonElement> AwaitAnswerAsync(string operation, object arguments, Func<JsonElement, bool> isWanted)
     {

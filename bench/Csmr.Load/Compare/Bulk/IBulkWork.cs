@@ -13,6 +13,9 @@ internal interface IBulkWork : IAsyncDisposable
 
     Task RestartAsync();
 
+    /// <summary>Copies all orders into a new table of a PostgreSQL.</summary>
+    Task ProjectAsync(string postgres, int rows);
+
     /// <summary>Adds an index of the customers. Returns the number of one customer's orders.</summary>
     Task<long> AddIndexAsync(string customer);
 

@@ -9,6 +9,8 @@ internal sealed class PostgresBulk(ReplicatedPostgres postgres, string dump) : I
 {
     private const string Table = "create table orders (key text primary key, customer text, note text, at timestamptz, price numeric)";
 
+    public string ConnectionString => postgres.ConnectionString;
+
     public static async Task<PostgresBulk> StartAsync(int replicas, string folder, CancellationToken cancellation)
     {
         var postgres = new ReplicatedPostgres(standbys: replicas - 1);
@@ -33,6 +35,11 @@ internal sealed class PostgresBulk(ReplicatedPostgres postgres, string dump) : I
     public Task RestoreAsync() => RunAsync("pg_restore", "--clean", "--single-transaction", dump);
 
     public Task RestartAsync() => postgres.RestartAsync();
+
+    // So does the first copy of a logical replication. The table is in this server, as that of CSMR's projection is.
+    public Task ProjectAsync(string postgres, int rows) => RunAsync(
+        "psql", "-v", "ON_ERROR_STOP=1", "-c", "create table copied (like orders including all)",
+        "-c", $"\\copy orders to '{dump}.rows'", "-c", $"\\copy copied from '{dump}.rows'");
 
     public async Task<long> AddIndexAsync(string customer)
     {
