@@ -59,6 +59,7 @@ public static class CsmrSiloExtensions
             throw new InvalidOperationException($"CSMR cannot start: {StartFailures.Explain(cause).Message}", cause);
         }
 
+        ClientListener.Use(silo.Services);
         ProgramServices.AddCaller(silo.Services);
         return silo;
     }

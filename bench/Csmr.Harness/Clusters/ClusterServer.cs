@@ -177,7 +177,8 @@ public sealed class ClusterServer : IAsyncDisposable
                 }
 
                 UnaskedExits++;
-                LastUnaskedExit = $"{Name} ended by itself with code {Process!.ExitCode} and is started again; its last lines:\n{Process.Tail}";
+                LastUnaskedExit = $"{Name} ended by itself with code {Process!.ExitCode} and is started again; its last lines:\n"
+                    + Process.Tail;
                 _cluster.Options.Log(LastUnaskedExit);
                 await StartProcessAsync();
             });

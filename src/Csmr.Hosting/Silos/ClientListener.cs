@@ -21,7 +21,14 @@ internal static class ClientListener
     // Orleans finds the listener of each port under a key that is not public.
     private static object Key => GetKey(null);
 
-    public static void Use(IServiceCollection services) => services.AddKeyedSingleton(Key, static (provider, _) => Create(provider));
+    /// <summary>Replaces the listener of Orleans, unless the program has chosen another one, as a test cluster does.</summary>
+    public static void Use(IServiceCollection services)
+    {
+        if (services.Count(static service => service.ServiceKey == Key) == 1)
+        {
+            services.AddKeyedSingleton(Key, static (provider, _) => Create(provider));
+        }
+    }
 
     private static IConnectionListenerFactory Create(IServiceProvider services)
     {

@@ -11,8 +11,8 @@ using Csmr.Harness.Clusters;
 namespace Csmr.EndToEnd.Tests.Memory;
 
 /// <summary>
-/// Three replicas and a gateway with heaps of 384 MiB, and a service for each machine. Two replicas are on disk from the start, and the
-/// third has default flags. It sends each call once, and fails if the call gets neither an answer nor status 429.
+/// Three replicas and a gateway with heaps of 384 MiB, and a service for each machine. All begin in memory, as with default flags.
+/// It sends each call once, and fails if the call gets neither an answer nor status 429.
 /// </summary>
 internal sealed class SmallCluster : IAsyncDisposable
 {
