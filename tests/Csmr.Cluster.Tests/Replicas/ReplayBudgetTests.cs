@@ -12,7 +12,7 @@ public sealed class ReplayBudgetTests
     [InlineData(30, 33, true)]
     public void Budget_BeginsAtTheCapture_AndIsAsLongAsASlowSnapshot(double snapshotSeconds, double executedSeconds, bool isSpent)
     {
-        var budget = new ReplayBudget(TimeProvider.System);
+        var budget = new ReplayBudget(TimeSpan.FromSeconds(1), TimeProvider.System);
         budget.NoteExecuted(TimeSpan.FromSeconds(3));
         budget.BeginSnapshot();
         budget.NoteExecuted(TimeSpan.FromSeconds(executedSeconds));
@@ -27,7 +27,7 @@ public sealed class ReplayBudgetTests
     public void Replica_IsQuiet_AfterASecondWithLittleWork_UntilWorkComes()
     {
         var clock = new FakeTimeProvider();
-        var budget = new ReplayBudget(clock);
+        var budget = new ReplayBudget(TimeSpan.FromSeconds(1), clock);
         var executed = TimeSpan.Zero;
 
         Assert.False(IsQuietAfter(passedMs: 1000, executedMs: 900));

@@ -11,6 +11,7 @@ public sealed class ShortReplayTests
 {
     // The size of the log asks for the first snapshot only after 21,000 entries.
     private const int CallsMax = 10_000;
+    private const int CallsOfABurst = 1000;
 
     private const string Manifest = """
         apiVersion: csmr/v3
@@ -36,6 +37,8 @@ public sealed class ShortReplayTests
         }
         """;
 
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(15);
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -50,37 +53,67 @@ public sealed class ShortReplayTests
         await GrindUntilSnapshotsAsync(cluster, "n1", "n2", "n3");
         var before = await File.ReadAllTextAsync(tables, Cancellation);
 
-        // The others keep only 8 MiB of entries in memory.
         await cluster.Servers["n3"].TerminateAsync();
+        await PourAsync(cluster);
+        await RequireCatchUpAsync(cluster, await GrindUntilSnapshotsAsync(cluster, "n1", "n2"));
+
+        Assert.Equal(before, await File.ReadAllTextAsync(tables, Cancellation));
+    }
+
+    [Fact]
+    public async Task ReplicasInMemory_TakeSnapshotsWhenSlowEntriesAreOver_AndKeepTheEntriesOfOneThatIsAway()
+    {
+        await using var cluster = await DataCluster.StartAsync(Manifest, Source, static options =>
+        {
+            options.Change("n1", static _ => new Place());
+            options.Change("n2", static _ => new Place());
+            options.SnapshotJournalMib = 64;
+        });
+        await GrindAsync(cluster);
+        await cluster.Servers["n3"].TerminateAsync();
+        await PourAsync(cluster);
+        var slot = await ReadAsync(cluster, "n1", "chosenUpTo");
+
+        // How many calls take 2 s depends on the machine.
+        var calls = 0;
+        do
+        {
+            Assert.True(calls < CallsMax, $"no snapshots after slot {slot}");
+            for (var end = calls + CallsOfABurst; calls < end; calls++)
+            {
+                await GrindAsync(cluster);
+            }
+        }
+        while (!await Wait.SparinglyAsync(QuietTime, HaveSnapshotsAsync, Cancellation));
+
+        await RequireCatchUpAsync(cluster, slot);
+
+        Assert.DoesNotContain("has copied the state", cluster.Servers["n3"].Process!.Output, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(cluster.Servers["n1"].Directory, "tables", "mills")));
+
+        async Task<bool> HaveSnapshotsAsync() =>
+            await ReadAsync(cluster, "n1", "snapshotSlot") > slot && await ReadAsync(cluster, "n2", "snapshotSlot") > slot;
+    }
+
+    private static Task GrindAsync(DataCluster cluster) =>
+        cluster.Client.InvokeAsync("grind", new { key = "one" }, new CallOptions(), Cancellation);
+
+    // A replica keeps only 8 MiB of entries in memory.
+    private static async Task PourAsync(DataCluster cluster)
+    {
         var grain = new string('x', 300_000);
         for (var call = 0; call < 40; call++)
         {
             await cluster.Client.InvokeAsync("pour", new { key = "one", grain }, new CallOptions(), Cancellation);
         }
+    }
 
-        var slot = await GrindUntilSnapshotsAsync(cluster, "n1", "n2");
+    private static async Task RequireCatchUpAsync(DataCluster cluster, long slot)
+    {
         await cluster.Servers["n3"].StartAsync();
         var isBack = await Wait.SparinglyAsync(
             DataCluster.Limit, async () => await ReadAsync(cluster, "n3", "appliedUpTo") > slot, Cancellation);
-
         Assert.True(isBack, cluster.Servers.Tails());
-        Assert.Equal(before, await File.ReadAllTextAsync(tables, Cancellation));
-    }
-
-    [Fact]
-    public async Task ReplicaInMemory_TakesASnapshot_WhenSlowEntriesAreOver()
-    {
-        await using var cluster = await DataCluster.StartAsync(Manifest, Source, static options => options.SnapshotJournalMib = 64);
-
-        // A replica on disk does not wait for a pause, so it shows when the entries have taken long enough. Each server has its own speed.
-        var slot = await GrindUntilSnapshotsAsync(cluster, "n1");
-        await GrindUntilSnapshotsAsync(cluster, "n1");
-        await GrindUntilSnapshotsAsync(cluster, "n1");
-        var hasSnapshot = await Wait.SparinglyAsync(
-            DataCluster.Limit, async () => await ReadAsync(cluster, "n3", "snapshotSlot") > slot, Cancellation);
-
-        Assert.True(hasSnapshot, cluster.Servers.Tails());
-        Assert.False(Directory.Exists(Path.Combine(cluster.Servers["n3"].Directory, "tables", "mills")));
     }
 
     /// <summary>Returns the slot that the snapshots of all these nodes have passed.</summary>
@@ -94,7 +127,7 @@ public sealed class ShortReplayTests
             while (await ReadAsync(cluster, node, "snapshotSlot") <= slot)
             {
                 Assert.True(calls++ < CallsMax, $"{node} has no snapshot after slot {slot}");
-                await cluster.Client.InvokeAsync("grind", new { key = "one" }, new CallOptions(), Cancellation);
+                await GrindAsync(cluster);
             }
         }
 

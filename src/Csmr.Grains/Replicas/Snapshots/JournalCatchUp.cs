@@ -25,13 +25,15 @@ internal sealed class JournalCatchUp(
     private readonly IJournal _journal = storage.GetJournal(group);
     private long _keptBytes;
     private long _ticks;
+    private bool _hasEarlySnapshot;
 
     private long ReachBytes => Math.Max(
         ReachInStates * storage.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * storage.Options.SnapshotJournalBytes);
 
-    // TB15 can leave only seconds of log behind the tables. Without it, half of the usual size would be there on average.
-    private long KeptBytesMin =>
-        storage.GetStore(group).Tables is null || storage.Disk.HasLittleRoom ? 0 : storage.Options.SnapshotJournalBytes / 2;
+    private bool HasShortLog => _hasEarlySnapshot || storage.GetStore(group).Tables is not null;
+
+    // TB15 and S11 can leave only seconds of log behind a snapshot. Without them, half of the usual size would be there on average.
+    private long KeptBytesMin => HasShortLog && !storage.Disk.HasLittleRoom ? storage.Options.SnapshotJournalBytes / 2 : 0;
 
     /// <summary>Tells the journal what to keep, and the node whether to take old entries.</summary>
     /// <param name="isBusy">Whether the replica executes entries, or takes a snapshot. Without that, a pause would free nothing.</param>
@@ -45,8 +47,17 @@ internal sealed class JournalCatchUp(
         }
     }
 
-    /// <summary>Tells the journal what to keep. After a snapshot, that must happen before the log is compacted.</summary>
-    public void UpdateKeptBytes()
+    /// <summary>Tells the journal what to keep. That must happen before the log is compacted.</summary>
+    /// <param name="isEarly">Whether S11 has asked for this snapshot.</param>
+    public void NoteSnapshot(bool isEarly)
+    {
+        _hasEarlySnapshot = isEarly;
+        UpdateKeptBytes();
+    }
+
+    public void Read(JournalRead read) => _ = ReadAsync(read, ReachBytes);
+
+    private void UpdateKeptBytes()
     {
         var bytes = Math.Min(ChooseKeptBytes(), ReachBytes);
         if (bytes != _keptBytes)
@@ -55,8 +66,6 @@ internal sealed class JournalCatchUp(
             _journal.KeepEntries(group.Id, bytes);
         }
     }
-
-    public void Read(JournalRead read) => _ = ReadAsync(read, ReachBytes);
 
     private long ChooseKeptBytes() => storage.Disk.IsNearlyFull || storage.Disk.Shortage is not null ? 0
         : node.HasPeerFarBehind ? KeptSnapshotsForPeer * Math.Max(storage.Snapshots.AllBytes, storage.Options.SnapshotJournalBytes)

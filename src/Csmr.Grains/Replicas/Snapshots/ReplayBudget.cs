@@ -5,12 +5,13 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// large values, or 700,000 jobs.
 /// </summary>
 /// <remarks>The executed time is the sum of the time that the replica has spent on entries since it started.</remarks>
-internal sealed class ReplayBudget(TimeProvider clock)
+/// <param name="window">The time over which it judges whether the replica is quiet.</param>
+/// <param name="clock">The time.</param>
+internal sealed class ReplayBudget(TimeSpan window, TimeProvider clock)
 {
     private const double QuietShare = 0.02;
 
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(1);
 
     private TimeSpan _executed;
     private TimeSpan _atCapture;
@@ -20,16 +21,18 @@ internal sealed class ReplayBudget(TimeProvider clock)
 
     public bool IsSpent => _executed >= _end;
 
-    /// <summary>Whether entries have taken almost none of the last second.</summary>
+    /// <summary>Whether entries have taken almost none of the last window.</summary>
     public bool IsQuiet { get; private set; }
 
     public void NoteExecuted(TimeSpan executed)
     {
         _executed = executed;
         var passed = clock.GetElapsedTime(_windowBegun);
-        IsQuiet = (IsQuiet || passed >= Window) && executed - _atWindow <= QuietShare * (passed > Window ? passed : Window);
-        if (passed >= Window)
+        var hasLittleWork = executed - _atWindow <= QuietShare * (passed > window ? passed : window);
+        IsQuiet &= hasLittleWork;
+        if (passed >= window)
         {
+            IsQuiet = hasLittleWork;
             _atWindow = executed;
             _windowBegun = clock.GetTimestamp();
         }

@@ -48,8 +48,10 @@ internal sealed class SnapshotScheduler(
     private readonly ReplicaStore _store = storage.GetStore(group);
     private readonly ReplicaMemory _memory = storage.GetMemory(group);
     private readonly TableSnapshots _tables = new(node, group, storage, reports, clock);
-    private readonly ReplayBudget _replay = new(clock);
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
+
+    // The replicas of a group become quiet together. They wait for different times, so that they take their snapshots in turn.
+    private readonly ReplayBudget _replay = new(TimeSpan.FromSeconds(1 + (node.Options.Self.Ordinal % 3 * 2)), clock);
     private long _ticks;
     private bool _hasTaken;
     private bool _isWanted;
@@ -92,8 +94,8 @@ internal sealed class SnapshotScheduler(
 
     private bool IsRequested => _requested > Slot.None && _tables.MayCopy;
 
-    // S11: such a snapshot writes the whole state, so it waits for a time in which it holds up few calls.
-    private bool MayShortenReplay => _replay is { IsSpent: true, IsQuiet: true } && Disk is { HasLittleRoom: false };
+    // S11: such a snapshot writes the whole state, so it waits for a time in which it holds up few calls. A batch counts only at its end.
+    private bool MayShortenReplay => _replay is { IsSpent: true, IsQuiet: true } && !execution.HasWork && Disk is { HasLittleRoom: false };
 
     private ServerDisk? Disk => group.Durability == Durability.Memory ? null : storage.Disk;
 
@@ -235,6 +237,7 @@ internal sealed class SnapshotScheduler(
     private async Task TakeAsync(Slot atLeast, Slot newest)
     {
         var begun = clock.GetTimestamp();
+        var isEarly = MayShortenReplay;
         var heldBytes = MeasureMemory();
         var estimateMark = Estimate?.Mark ?? default;
         try
@@ -269,7 +272,7 @@ internal sealed class SnapshotScheduler(
             _heldBytesAtSnapshot = heldBytes;
             Estimate?.NoteSnapshot(estimateMark);
             _nextWhileFull = Deadline.After(PauseWhileFull + (PausesPerSnapshot * clock.GetElapsedTime(begun)), clock);
-            CatchUp?.UpdateKeptBytes();
+            CatchUp?.NoteSnapshot(isEarly);
             step(node => node.Compact(saved.Slot));
             Builds?.NoteSnapshot(saved.Slot, view?.Build);
         }
