@@ -140,10 +140,10 @@ internal sealed class ImportCommand(Screen screen)
         var hash = file.ComputeHash();
         var progress = ImportProgress.Load(progressPath) ?? ImportProgress.Begin(hash, options, described.Partitions);
         var done = progress.Stored + progress.Bad;
-        if (progress.Hash != hash || progress.Options != options)
+        if (progress.FileHash != hash || progress.Options != options)
         {
-            return screen.Refuse($"an import has stopped after {done} rows, with another file, address or option. Repeat it as it was, "
-                + $"or delete '{progressPath}' to begin with the first row");
+            return screen.Refuse($"an import has stopped after {done} rows, with another file, address, option or version of csmr. "
+                + $"Repeat it as it was, or delete '{progressPath}' to begin with the first row");
         }
 
         if (done > 0)

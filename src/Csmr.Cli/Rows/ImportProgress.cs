@@ -38,15 +38,13 @@ internal sealed record ImportOptions(string Url, string Service, bool IsCsv, boo
 }
 
 /// <summary>How far an import is. It is saved beside its file before the first request and after each answer.</summary>
-/// <param name="Hash">The SHA-256 of the file.</param>
+/// <param name="FileHash">The SHA-256 of the file. Rename it when the rows of a request change, so that no other version goes on.</param>
 /// <param name="Options">The options.</param>
-internal sealed record ImportProgress(string Hash, ImportOptions Options)
+/// <param name="RowsAtOnce">The most rows of a request.</param>
+internal sealed record ImportProgress(string FileHash, ImportOptions Options, int RowsAtOnce)
 {
     // The other calls of a group wait while it stores its rows of a request.
     private const int RowsOfAPartition = 250;
-
-    /// <summary>The most rows of a request.</summary>
-    public int RowsAtOnce { get; init; } = ImportRequest.RowsMax;
 
     /// <summary>The idempotency key of the next request. So a request whose answer was lost is not executed again.</summary>
     public string NextKey { get; init; } = NewKey();
@@ -56,7 +54,7 @@ internal sealed record ImportProgress(string Hash, ImportOptions Options)
     public long Bad { get; init; }
 
     public static ImportProgress Begin(string hash, ImportOptions options, int partitions) =>
-        new(hash, options) { RowsAtOnce = Math.Min(partitions * RowsOfAPartition, ImportRequest.RowsMax) };
+        new(hash, options, Math.Min(partitions * RowsOfAPartition, ImportRequest.RowsMax));
 
     public static string NewKey() => $"import-{Guid.NewGuid():N}";
 
