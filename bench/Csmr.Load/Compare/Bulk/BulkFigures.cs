@@ -22,16 +22,14 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
             await File.WriteAllLinesAsync(folder.Sub("in.csv"), DrawLines(rows), cancellation);
             foreach (var replicas in (int[])[1, 3])
             {
-                await using var ours = await CsmrBulk.StartAsync(replicas, builds, folder.Path, cancellation);
-                await using var theirs = await PostgresBulk.StartAsync(replicas, folder.Path, cancellation);
-                await MeasureAsync(ours, theirs, folder, rows, replicas);
+                await MeasureAsync(builds, folder, rows, replicas);
             }
 
             if (rows < RowsMax)
             {
                 await using var cluster = await CsmrBulk.StartAsync(replicas: 3, builds, folder.Path, cancellation);
                 var writes = new WritesBesideBulk(cluster, NameSetting(rows, replicas: 3), Note, cancellation);
-                await writes.MeasureAsync(folder.Sub("in.csv"), folder.Sub("ours.csv"));
+                await writes.MeasureAsync(folder.Sub("in.csv"), folder.Sub("out.csv"));
             }
         }
     }
@@ -58,38 +56,60 @@ internal sealed class BulkFigures(ContestOptions options, Results results, Actio
         return watch.Elapsed.TotalSeconds;
     }
 
-    private async Task MeasureAsync(CsmrBulk ours, PostgresBulk theirs, TemporaryDirectory folder, int rows, int replicas)
+    private static string Describe(double seconds) => FormattableString.Invariant($"{seconds:F2} s");
+
+    // One system follows the other, so none pays for the snapshots or the vacuum of the other.
+    private async Task MeasureAsync(OrderBuilds builds, TemporaryDirectory folder, int rows, int replicas)
     {
         var setting = NameSetting(rows, replicas);
-        await CompareAsync("import of a CSV", system => system.ImportAsync(folder.Sub("in.csv")));
-        await CompareAsync("export of a CSV", system => system.ExportAsync(folder.Sub(system == ours ? "ours.csv" : "theirs.csv")));
-        var exported = await File.ReadLinesAsync(folder.Sub("ours.csv"), cancellation).CountAsync(cancellation);
-        HarnessException.Require(exported == rows + 1, static () => "the export lacks rows");
-        await CompareAsync("checkpoint", static system => system.MakeCheckpointAsync());
-        await CompareAsync("restore", static system => system.RestoreAsync());
-        await CompareAsync("stop and start", static system => system.RestartAsync());
-        await CompareAsync("the first copy of a projection", system => system.ProjectAsync(theirs.ConnectionString, rows));
-        await ours.StopAsync();
-        await CompareAsync("a new index, with the start of its build", static async system =>
-            HarnessException.Require(await system.AddIndexAsync("c7") == OrdersOfACustomer, static () => "the index lacks orders"));
-        await ours.StopAsync();
-        await CompareAsync("a migration, with the start of its build", static system => system.MigrateAsync());
-        if (replicas > 1)
+        await using var theirs = await PostgresBulk.StartAsync(replicas, folder.Path, cancellation);
+        List<(string What, double Seconds)> ownTimes;
+        await using (var ours = await CsmrBulk.StartAsync(replicas, builds, folder.Path, cancellation))
         {
-            Note(new FurtherFigure(Part, $"a verification, {setting}", Describe(await TimeAsync(ours.VerifyAsync)), ""));
-            await CompareAsync("a copy for a new replica", static system => system.CopyReplicaAsync());
+            ownTimes = await TimeAllAsync(ours, theirs, folder, rows, replicas);
+            var exported = await File.ReadLinesAsync(folder.Sub("out.csv"), cancellation).CountAsync(cancellation);
+            HarnessException.Require(exported == rows + 1, static () => "the export lacks rows");
+            if (replicas > 1)
+            {
+                Note(new FurtherFigure(Part, $"a verification, {setting}", Describe(await TimeAsync(ours.VerifyAsync)), ""));
+            }
         }
 
-        async Task CompareAsync(string what, Func<IBulkWork, Task> work)
+        foreach (var ((what, own), (_, other)) in ownTimes.Zip(await TimeAllAsync(theirs, theirs, folder, rows, replicas)))
         {
-            cancellation.ThrowIfCancellationRequested();
-            var own = await TimeAsync(() => work(ours));
-            var other = await TimeAsync(() => work(theirs));
             var text = FormattableString.Invariant($"{Describe(own)}: {other / own:F2} of the other's speed");
             Note(new FurtherFigure(Part, $"{what}, {setting}", text, $"PostgreSQL: {Describe(other)}", [other / own]));
         }
+    }
 
-        static string Describe(double seconds) => FormattableString.Invariant($"{seconds:F2} s");
+    private async Task<List<(string What, double Seconds)>> TimeAllAsync(
+        IBulkWork system, PostgresBulk reports, TemporaryDirectory folder, int rows, int replicas)
+    {
+        var times = new List<(string, double)>();
+        await AddAsync("import of a CSV", () => system.ImportAsync(folder.Sub("in.csv")));
+        await AddAsync("export of a CSV", () => system.ExportAsync(folder.Sub("out.csv")));
+        await AddAsync("checkpoint", system.MakeCheckpointAsync);
+        await AddAsync("restore", system.RestoreAsync);
+        await AddAsync("stop and start", system.RestartAsync);
+        await AddAsync("the first copy of a projection", () => system.ProjectAsync(reports.ConnectionString, rows));
+        await reports.DropCopiesAsync();
+        await system.EndBuildAsync();
+        await AddAsync("a new index, with the start of its build", async () =>
+            HarnessException.Require(await system.AddIndexAsync("c7") == OrdersOfACustomer, static () => "the index lacks orders"));
+        await system.EndBuildAsync();
+        await AddAsync("a migration, with the start of its build", system.MigrateAsync);
+        if (replicas > 1)
+        {
+            await AddAsync("a copy for a new replica", system.CopyReplicaAsync);
+        }
+
+        return times;
+
+        async Task AddAsync(string what, Func<Task> work)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            times.Add((what, await TimeAsync(work)));
+        }
     }
 
     private void Note(FurtherFigure figure)

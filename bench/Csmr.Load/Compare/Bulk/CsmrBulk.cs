@@ -61,12 +61,11 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
 
     public async Task RestartAsync()
     {
-        await StopAsync();
+        await EndBuildAsync();
         await StartAsync(OrderBuild.First);
     }
 
-    /// <summary>The methods that need another build begin after this.</summary>
-    public Task StopAsync() => Task.WhenAll(cluster.Members.Select(static server => server.TerminateAsync()));
+    public Task EndBuildAsync() => Task.WhenAll(cluster.Members.Select(static server => server.TerminateAsync()));
 
     /// <summary>Starts all servers, and waits for their first answer.</summary>
     public async Task StartAsync(OrderBuild build)

@@ -16,6 +16,9 @@ internal interface IBulkWork : IAsyncDisposable
     /// <summary>Copies all orders into a new table of a PostgreSQL.</summary>
     Task ProjectAsync(string postgres, int rows);
 
+    /// <summary>Stops the servers, if the next change of the orders needs another build of the program.</summary>
+    Task EndBuildAsync();
+
     /// <summary>Adds an index of the customers. Returns the number of one customer's orders.</summary>
     Task<long> AddIndexAsync(string customer);
 

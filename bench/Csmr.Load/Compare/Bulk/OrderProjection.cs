@@ -9,13 +9,15 @@ namespace Csmr.Load.Compare.Bulk;
 /// <summary>A program with a projection of all orders into PostgreSQL.</summary>
 internal static class OrderProjection
 {
+    public const string Database = "reports";
+
     // A count reads the whole table.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs it until its new database has all rows.</summary>
     public static async Task CopyAsync(Uri gateway, string postgres, int rows, TimeSpan limit)
     {
-        var database = new NpgsqlConnectionStringBuilder(postgres) { Database = "reports" }.ConnectionString;
+        var database = new NpgsqlConnectionStringBuilder(postgres) { Database = Database }.ConnectionString;
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddCsmrRestClient(options => options.Address = $"{gateway}");
         builder.Services.AddDbContext<Reports>(options => options.UseNpgsql(database));
@@ -33,6 +35,10 @@ internal static class OrderProjection
             return await reports.Set<OrderRow>().CountAsync() == rows;
         });
         await host.StopAsync();
+
+        // The caller drops this database, and the next one has its name.
+        using var connection = new NpgsqlConnection(database);
+        NpgsqlConnection.ClearPool(connection);
         HarnessException.Require(isWhole, static () => "the projection lacks rows");
     }
 

@@ -41,6 +41,13 @@ internal sealed class PostgresBulk(ReplicatedPostgres postgres, string dump) : I
         "psql", "-v", "ON_ERROR_STOP=1", "-c", "create table copied (like orders including all)",
         "-c", $"\\copy orders to '{dump}.rows'", "-c", $"\\copy copied from '{dump}.rows'");
 
+    /// <summary>Removes what <see cref="IBulkWork.ProjectAsync"/> of either system has written here.</summary>
+    public Task DropCopiesAsync() => RunAsync(
+        "psql", "-v", "ON_ERROR_STOP=1", "-c", "drop table if exists copied",
+        "-c", $"drop database if exists {OrderProjection.Database} with (force)", "-c", "checkpoint");
+
+    public Task EndBuildAsync() => Task.CompletedTask;
+
     public async Task<long> AddIndexAsync(string customer)
     {
         await RunAsync("psql", "-c", "create index on orders (customer)");

@@ -15,13 +15,13 @@ internal sealed class WritesBesideBulk(CsmrBulk cluster, string setting, Action<
     {
         await cluster.ImportAsync(csv);
         await WriteBesideAsync(WaitAsync);
-        _usualMs = await WriteBesideAsync(WaitAsync);
-        await CompareAsync("an import", () => cluster.ReplaceAsync(csv));
+        (_usualMs, _) = await WriteBesideAsync(WaitAsync);
         await CompareAsync("an export", () => cluster.ExportAsync(exported));
         await CompareAsync("a checkpoint", cluster.MakeCheckpointAsync);
         await CompareAsync("a verification", cluster.VerifyAsync);
         await CompareAsync("a copy for a new replica", cluster.CopyReplicaAsync);
-        await cluster.StopAsync();
+        await CompareAsync("an import", () => cluster.ReplaceAsync(csv));
+        await cluster.EndBuildAsync();
         await cluster.StartAsync(OrderBuild.Migrated);
         await CompareAsync("a migration, in new servers", cluster.AwaitMigrationAsync);
 
@@ -30,14 +30,14 @@ internal sealed class WritesBesideBulk(CsmrBulk cluster, string setting, Action<
 
     private async Task CompareAsync(string what, Func<Task> work)
     {
-        var ms = await WriteBesideAsync(work);
-        var text = FormattableString.Invariant($"{ms:F1} ms: {ms / _usualMs:F1} times the usual one");
+        var (ms, writes) = await WriteBesideAsync(work);
+        var text = FormattableString.Invariant($"{ms:F1} ms: {ms / _usualMs:F1} times the usual one, of {writes} writes");
         var usual = FormattableString.Invariant($"usual: {_usualMs:F1} ms");
         note(new FurtherFigure(BulkFigures.Part, $"p99 of writes during {what}, {setting}", text, usual));
     }
 
-    /// <summary>Returns the p99, in milliseconds.</summary>
-    private async Task<double> WriteBesideAsync(Func<Task> work)
+    /// <summary>Returns the p99, in milliseconds, and the number of writes.</summary>
+    private async Task<(double Ms, int Writes)> WriteBesideAsync(Func<Task> work)
     {
         using var timer = new PeriodicTimer(Pause);
         var working = work();
@@ -50,7 +50,7 @@ internal sealed class WritesBesideBulk(CsmrBulk cluster, string setting, Action<
 
         await working;
         var times = await Task.WhenAll(writes);
-        return times.Order().ElementAt(times.Length * 99 / 100);
+        return (times.Order().ElementAt(times.Length * 99 / 100), times.Length);
     }
 
     private async Task<double> WriteAsync(int number)
