@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Csmr.Harness;
@@ -45,10 +46,13 @@ internal sealed class CsmrBulk(ServerCluster cluster, OrderBuilds builds, string
 
     public Task ReplaceAsync(string csv) => RunAsync("import", "orders", csv, "--replace");
 
-    public async Task PlaceAsync(string key)
+    /// <summary>Returns false if the cluster is overloaded.</summary>
+    public async Task<bool> TryPlaceAsync(string key)
     {
         using var response = await Http.PostAsJsonAsync("/v1/place", new { key, customer = "writer" });
-        response.EnsureSuccessStatusCode();
+        var isRefused = response.StatusCode == HttpStatusCode.TooManyRequests;
+        HarnessException.Require(isRefused || response.IsSuccessStatusCode, () => $"a write gets status {response.StatusCode}");
+        return !isRefused;
     }
 
     public Task ProjectAsync(string postgres, int rows) => OrderProjection.CopyAsync(cluster.Gateways[0].Url!, postgres, rows, Limit);

@@ -36,7 +36,7 @@ internal sealed class WritesBesideBulk(CsmrBulk cluster, string setting, Action<
         note(new FurtherFigure(BulkFigures.Part, $"p99 of writes during {what}, {setting}", text, usual));
     }
 
-    /// <summary>Returns the p99, in milliseconds, and the number of writes.</summary>
+    /// <summary>Returns the p99, in milliseconds, and the number of writes. A refused one counts as endless.</summary>
     private async Task<(double Ms, int Writes)> WriteBesideAsync(Func<Task> work)
     {
         using var timer = new PeriodicTimer(Pause);
@@ -56,7 +56,7 @@ internal sealed class WritesBesideBulk(CsmrBulk cluster, string setting, Action<
     private async Task<double> WriteAsync(int number)
     {
         var begun = Stopwatch.GetTimestamp();
-        await cluster.PlaceAsync(FormattableString.Invariant($"w{number % 100}"));
-        return Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
+        var isDone = await cluster.TryPlaceAsync(FormattableString.Invariant($"w{number % 100}"));
+        return isDone ? Stopwatch.GetElapsedTime(begun).TotalMilliseconds : double.PositiveInfinity;
     }
 }
