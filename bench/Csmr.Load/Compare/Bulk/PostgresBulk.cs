@@ -36,7 +36,7 @@ internal sealed class PostgresBulk(ReplicatedPostgres postgres, string dump) : I
 
     public Task RestartAsync() => postgres.RestartAsync();
 
-    // So does the first copy of a logical replication. The table is in this server, as that of CSMR's projection is.
+    // A logical replication also begins with COPY. The new table is in this server, like that of CSMR's projection.
     public Task ProjectAsync(string postgres, int rows) => RunAsync(
         "psql", "-v", "ON_ERROR_STOP=1", "-c", "create table copied (like orders including all)",
         "-c", $"\\copy orders to '{dump}.rows'", "-c", $"\\copy copied from '{dump}.rows'");
